@@ -191,6 +191,12 @@ final class ApiClient {
                         .open(new Request(method, target, headers, new byte[0]), 3));
     }
 
+    /** Sends a read that may wait at the node for up to 50 s, before and after which it reads. */
+    ApiResponse waitingGet(String target, Map<String, String> headers) {
+        return answer(
+                open(new Request("GET", target, headers, new byte[0]), 2, Duration.ofSeconds(50)));
+    }
+
     /** The body of a long answer. */
     InputStream download(String target) {
         return withTimeout(LONGEST_TIMEOUT).stream("GET", target, Map.of(), new byte[0]);
@@ -209,13 +215,18 @@ final class ApiClient {
      * @param steps how many times the node may take the timeout
      */
     private Response open(Request request, int steps) {
+        return open(request, steps, Duration.ZERO);
+    }
+
+    private Response open(Request request, int steps, Duration wait) {
         request.headers().forEach(ApiClient::requireSendable);
         String millis = request.headers().getOrDefault(TIMEOUT_HEADER, "");
         // The node rejects any other value, and names the limits.
         Coterie timed =
                 millis.matches("[0-9]{1,5}")
-                        ? client.withTimeout(GRACE.plusMillis(steps * Long.parseLong(millis)))
-                        : client;
+                        ? client.withTimeout(
+                                GRACE.plus(wait).plusMillis(steps * Long.parseLong(millis)))
+                        : wait.isZero() ? client : client.withTimeout(LONGEST_TIMEOUT);
         try {
             return timed.open(request).join();
         } catch (CompletionException e) {

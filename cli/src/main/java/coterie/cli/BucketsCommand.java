@@ -30,6 +30,7 @@ final class BucketsCommand extends DocumentCommand<BucketsDocument> {
                 .column("QUORUM", bucket -> bucket.property("quorum"))
                 .column("CONFLICT", bucket -> bucket.property("conflict"))
                 .column("TTL", bucket -> bucket.property("ttl"))
+                .column("CHANGES", bucket -> bucket.property("changes"))
                 .lines()
                 .forEach(console::line);
         if (!document.complete()) {

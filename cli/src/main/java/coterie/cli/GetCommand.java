@@ -4,7 +4,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "get",
@@ -15,6 +18,9 @@ import picocli.CommandLine.Option;
         footer = "coterie get cities zurich",
         mixinStandardHelpOptions = true)
 final class GetCommand implements Subcommand {
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -30,6 +36,17 @@ final class GetCommand implements Subcommand {
 
     @Option(names = "--json", description = "print the object document, even for a single value")
     private boolean json;
+
+    @Option(
+            names = "--wait",
+            paramLabel = "TIME",
+            description = "wait up to this time, at most 50s, for the key to have a value")
+    private @Nullable String wait;
+
+    @Option(
+            names = "--changed",
+            description = "with --wait: wait for the current value to change or be deleted")
+    private boolean changed;
 
     @Mixin private final StrongOptions strong = new StrongOptions();
 
@@ -50,8 +67,7 @@ final class GetCommand implements Subcommand {
                 member == null
                         ? place.path(space)
                         : place.path(space) + "?replica=" + KeyParameters.encoded(member);
-        ApiClient.ApiResponse answer =
-                client.client().request("GET", target, headers, null).successful();
+        ApiClient.ApiResponse answer = read(target, headers).successful();
         try (StandardOutput console = new StandardOutput()) {
             console.write(
                     json && space == KeySpacePath.STRONG
@@ -62,5 +78,27 @@ final class GetCommand implements Subcommand {
             }
         }
         return 0;
+    }
+
+    private ApiClient.ApiResponse read(String target, Map<String, String> headers) {
+        ApiClient api = client.client();
+        if (wait == null && changed) {
+            throw new ParameterException(command.commandLine(), "--changed needs --wait");
+        }
+        if (wait == null) {
+            return api.request("GET", target, headers, null);
+        }
+        ApiClient.ApiResponse before =
+                changed ? api.request("GET", target, headers, null).successfulOrAbsent() : null;
+        ClientOptions.Consistency.put(
+                headers, "If-None-Match", before == null ? null : before.tag());
+        ApiClient.ApiResponse after =
+                api.waitingGet(
+                        target
+                                + (replica == null ? "?" : "&")
+                                + "wait="
+                                + KeyParameters.encoded(wait),
+                        headers);
+        return before != null && after.status() == 304 ? before : after;
     }
 }

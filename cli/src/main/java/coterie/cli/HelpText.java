@@ -31,6 +31,7 @@ final class HelpText {
                             "batch",
                             "drop",
                             "keys",
+                            "changes",
                             "buckets",
                             "transaction",
                             "lock"),

@@ -125,6 +125,7 @@ public final class Main implements Runnable {
                         new GetCommand(),
                         new PutCommand(),
                         new TouchCommand(),
+                        new ChangesCommand(),
                         new DeleteCommand(),
                         new BatchCommand(),
                         new DropCommand(),

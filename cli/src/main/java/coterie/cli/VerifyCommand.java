@@ -1,9 +1,13 @@
 package coterie.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.client.Coterie;
 import coterie.verify.Canary;
 import coterie.verify.VerificationResults;
 import java.time.Duration;
+import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -62,6 +66,13 @@ final class VerifyCommand implements Subcommand {
     @Option(names = "--no-strong", description = "skip strong keys, for example during an upgrade")
     private boolean withoutStrong;
 
+    @Option(
+            names = "--changes",
+            description =
+                    "also check the change feed; if the bucket has none, turn it on, which needs"
+                            + " the admin role")
+    private boolean withFeed;
+
     @Override
     public Integer call() {
         if (rate < 1 || rate > MAX_RATE) {
@@ -76,6 +87,16 @@ final class VerifyCommand implements Subcommand {
                             + " is a last-write-wins bucket, which may discard concurrent writes;"
                             + " choose another --bucket");
         }
+        if (withFeed
+                && any.properties(bucket) instanceof ObjectNode properties
+                && !properties.has("changes")) {
+            any.request(
+                            "PUT",
+                            "/v1/buckets/" + KeyParameters.encoded(bucket),
+                            Map.of(),
+                            properties.put("changes", "1d").toString().getBytes(UTF_8))
+                    .successful();
+        }
         Coterie given = client.builder().timeout(Duration.ofSeconds(10)).attempts(3).build();
         String cluster = any.cluster();
         String[] members =
@@ -85,7 +106,11 @@ final class VerifyCommand implements Subcommand {
         System.err.println(
                 "verifying through " + (members.length == 0 ? "--url" : String.join(" ", members)));
         Canary canary =
-                new Canary(members.length == 0 ? given : given.at(members), bucket, !withoutStrong);
+                new Canary(
+                        members.length == 0 ? given : given.at(members),
+                        bucket,
+                        !withoutStrong,
+                        withFeed);
         long end = System.nanoTime() + duration.toNanos();
         canary.load(rate, () -> System.nanoTime() - end < 0);
         VerificationResults findings = canary.conclude(settle);

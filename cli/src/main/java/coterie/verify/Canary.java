@@ -2,6 +2,8 @@ package coterie.verify;
 
 import com.fasterxml.jackson.core.type.TypeReference;
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.BlockingBucket;
+import coterie.client.BlockingStrongBucket;
 import coterie.client.Bucket;
 import coterie.client.Codec;
 import coterie.client.Coterie;
@@ -12,6 +14,7 @@ import coterie.client.StrongBucket;
 import coterie.client.Versioned;
 import coterie.verify.VerificationResults.Guarantee;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collection;
 import java.util.EnumSet;
 import java.util.List;
@@ -65,11 +68,19 @@ public final class Canary {
     private final AtomicLong numbers = new AtomicLong();
     private final VerificationResults findings;
 
+    /** None, or that of the ordinary keys and then perhaps that of the strong keys. */
+    private final List<FeedCopy> copies = new ArrayList<>();
+
     /**
      * @param bucket one that keeps siblings
      * @param withStrong whether strong keys are checked, too
      */
     public Canary(Coterie client, String bucket, boolean withStrong) {
+        this(client, bucket, withStrong, false);
+    }
+
+    /** The same, which also checks the bucket's change feed if it is asked to. */
+    public Canary(Coterie client, String bucket, boolean withStrong, boolean withFeed) {
         this.client = client;
         this.bucket = bucket;
         this.sets = sets(client);
@@ -83,11 +94,26 @@ public final class Canary {
                                 ChainChecker.Link::later);
         this.strong = client.strongBucket(bucket, Codec.json(ChainChecker.Link.class));
         this.strongKeys = chains("strong", withStrong ? STRONG_KEYS : 0);
-        this.findings =
-                new VerificationResults(
-                        withStrong
-                                ? EnumSet.allOf(Guarantee.class)
-                                : EnumSet.complementOf(EnumSet.of(Guarantee.LINEARIZABLE)));
+        Set<Guarantee> checked = EnumSet.allOf(Guarantee.class);
+        if (!withStrong) {
+            checked.remove(Guarantee.LINEARIZABLE);
+        }
+        if (withFeed) {
+            Codec<byte[]> raw = Codec.BYTES;
+            BlockingBucket<byte[]> ordinary =
+                    client.with("Coterie-Consistency", "session")
+                            .bucket(bucket, raw, (one, _) -> one)
+                            .blocking();
+            copies.add(new FeedCopy(ordinary::changes, ordinary::get, run));
+            if (withStrong) {
+                BlockingStrongBucket<byte[]> registers =
+                        client.strongBucket(bucket, raw).blocking();
+                copies.add(new FeedCopy(registers::changes, registers::get, run));
+            }
+        } else {
+            checked.remove(Guarantee.COPIED);
+        }
+        this.findings = new VerificationResults(checked);
     }
 
     private Bucket<Set<Long>> sets(Coterie by) {
@@ -117,6 +143,15 @@ public final class Canary {
      */
     public void load(int rate, BooleanSupplier goesOn) {
         long stepNanos = WORKERS * 1_000_000_000L / rate;
+        CompletableFuture<Void> consumer =
+                CompletableFuture.runAsync(
+                        () -> {
+                            while (!copies.isEmpty() && goesOn.getAsBoolean()) {
+                                copies.forEach(copy -> failureOf(copy::advance));
+                                pauseUntil(System.nanoTime() + 100_000_000L);
+                            }
+                        },
+                        Thread::startVirtualThread);
         inParallel(
                 strictKeys,
                 own -> {
@@ -126,6 +161,7 @@ public final class Canary {
                         pauseUntil(next);
                     }
                 });
+        consumer.join();
     }
 
     private void step(ChainChecker own) {
@@ -238,6 +274,7 @@ public final class Canary {
                                     readStrong(chain);
                                     return null;
                                 }));
+        checkCopies(keys, deadline);
         if (acknowledged.values().stream().allMatch(Set::isEmpty)) {
             findings.unchecked(Guarantee.DURABLE, NO_WRITE);
         }
@@ -254,6 +291,16 @@ public final class Canary {
             inParallel(strongKeys, chain -> failureOf(() -> strong.delete(chain.key()).join()));
         }
         return findings;
+    }
+
+    private void checkCopies(List<String> ordinaryKeys, long deadline) {
+        for (int i = 0; i < copies.size(); i++) {
+            FeedCopy copy = copies.get(i);
+            for (String key :
+                    i == 0 ? ordinaryKeys : strongKeys.stream().map(ChainChecker::key).toList()) {
+                eventually(Guarantee.COPIED, deadline, () -> copy.difference(key));
+            }
+        }
     }
 
     private void requireWrites(Guarantee promise, List<ChainChecker> chains) {

@@ -24,7 +24,8 @@ public final class VerificationResults {
         DURABLE("nothing acknowledged is lost"),
         FRESH("strict reads are never stale, and never go back"),
         LINEARIZABLE("strong keys are linearizable"),
-        CONVERGENT("replicas converge");
+        CONVERGENT("replicas converge"),
+        COPIED("a copy built from the change feed equals the bucket");
 
         private final String words;
 

@@ -109,6 +109,9 @@ class MixedClusterTest {
                 assertThat(Ended.of("set", "n1", "n2", "--weight=2", "--url", cluster.url(0)).err())
                         .contains("not-ready", "every remaining member");
                 assertThat(putExpiring(cluster, 0)).isEqualTo(503);
+                assertThat(FeedEndToEndTest.turnOn(cluster.client(0), "expiring")).isEqualTo(503);
+                assertThat(cluster.client(0).get("/v1/kv/expiring/k?wait=1s").status())
+                        .isEqualTo(503);
 
                 cluster.tells(2, "--upgrade.hold");
                 restart(cluster, load, 2, null);
@@ -120,6 +123,16 @@ class MixedClusterTest {
                 await(
                         "the value has expired",
                         () -> cluster.client(0).get("/v1/kv/expiring/k").status() == 404);
+                assertThat(FeedEndToEndTest.turnOn(cluster.client(0), "canary")).isEqualTo(200);
+                await(
+                        "the feed lists keys from before the upgrade",
+                        () ->
+                                new String(
+                                                cluster.client(0)
+                                                        .get("/v1/changes/canary?limit=1")
+                                                        .body(),
+                                                UTF_8)
+                                        .contains("siblings"));
                 assertThat(version(cluster, 1)).isEqualTo(version(cluster, 3));
                 assertThat(cluster.client(1).get("/metrics").body())
                         .asString(UTF_8)

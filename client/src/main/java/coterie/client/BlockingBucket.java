@@ -5,6 +5,7 @@ import static coterie.client.BlockingCoterie.await;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -85,6 +86,26 @@ public final class BlockingBucket<T> {
     /** See {@link Bucket#touch}. */
     public Optional<Instant> touch(String key, Duration ttl) {
         return await(bucket.touch(key, ttl));
+    }
+
+    /** See {@link Bucket#changes(String)}. */
+    public ChangePage<T> changes(String cursor) {
+        return await(bucket.changes(cursor));
+    }
+
+    /** See {@link Bucket#changes(String, ChangeOptions)}. */
+    public ChangePage<T> changes(String cursor, ChangeOptions options) {
+        return await(bucket.changes(cursor, options));
+    }
+
+    /** See {@link Bucket#watch}. Interrupt the thread to stop waiting. */
+    public Versioned<T> watch(Versioned<T> seen) {
+        CompletableFuture<Versioned<T>> changed = bucket.watch(seen);
+        try {
+            return await(changed);
+        } finally {
+            changed.cancel(false);
+        }
     }
 
     /** The asynchronous bucket. */

@@ -6,6 +6,7 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -101,6 +102,26 @@ public final class BlockingStrongBucket<T> {
     /** See {@link StrongBucket#touch}. */
     public Optional<Instant> touch(String key, Duration ttl) {
         return await(bucket.touch(key, ttl));
+    }
+
+    /** See {@link StrongBucket#changes(String)}. */
+    public ChangePage<T> changes(String cursor) {
+        return await(bucket.changes(cursor));
+    }
+
+    /** See {@link StrongBucket#changes(String, ChangeOptions)}. */
+    public ChangePage<T> changes(String cursor, ChangeOptions options) {
+        return await(bucket.changes(cursor, options));
+    }
+
+    /** See {@link StrongBucket#watch}. Interrupt the thread to stop waiting. */
+    public Versioned<T> watch(Versioned<T> seen) {
+        CompletableFuture<Versioned<T>> changed = bucket.watch(seen);
+        try {
+            return await(changed);
+        } finally {
+            changed.cancel(false);
+        }
     }
 
     /** The asynchronous bucket. */

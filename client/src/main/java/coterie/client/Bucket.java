@@ -165,6 +165,40 @@ public final class Bucket<T> {
         return PrefixDelete.all(client, path);
     }
 
+    /**
+     * Reads a page of the bucket's change feed. It fails with the code {@code cursor-expired} if
+     * the consumer has to discard its copy and start again.
+     *
+     * @param cursor that of the previous page, {@link ChangePage#START} or {@link ChangePage#NOW}
+     */
+    public CompletableFuture<ChangePage<T>> changes(String cursor) {
+        return changes(cursor, ChangeOptions.DEFAULT);
+    }
+
+    /** Like {@link #changes(String)}, with a filter, a limit or a wait. */
+    public CompletableFuture<ChangePage<T>> changes(String cursor, ChangeOptions options) {
+        // Like strong keys, a feed always reads a majority.
+        return ChangeRequests.page(
+                client.forStrongKeys()::sendWaiting,
+                name,
+                false,
+                cursor,
+                options,
+                event -> merged(event.key(), event.values().stream(), event.version()));
+    }
+
+    /**
+     * Waits until a key differs from what was seen, and reads it. The bucket needs no feed. Cancel
+     * the result to stop waiting.
+     */
+    public CompletableFuture<Versioned<T>> watch(Versioned<T> seen) {
+        return ChangeRequests.watch(
+                client::sendWaiting,
+                request("GET", seen.key()),
+                seen,
+                response -> merged(seen.key(), siblings(response), response.header(CONTEXT)));
+    }
+
     /** Returns a view of this bucket whose methods wait for their result. */
     public BlockingBucket<T> blocking() {
         return new BlockingBucket<>(this);

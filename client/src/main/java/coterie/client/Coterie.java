@@ -300,6 +300,12 @@ public final class Coterie implements AutoCloseable {
         return nodes.send(request.withDefaults(headers), timeout, Set.of());
     }
 
+    CompletableFuture<Response> sendWaiting(Request request, Duration wait) {
+        return wait.isZero()
+                ? send(request)
+                : withTimeout(timeout.plus(wait)).send(request, RequestDispatcher.Mode.UNQUEUED);
+    }
+
     CompletableFuture<Response> send(Request request, RequestDispatcher.Mode mode) {
         return nodes.send(request.withDefaults(headers), timeout, Set.of(mode));
     }

@@ -9,13 +9,14 @@ import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.databind.ObjectMapper;
 import java.io.IOException;
 import java.io.UncheckedIOException;
+import java.net.URLDecoder;
 import java.nio.charset.Charset;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
-import java.util.Optional;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** Extracts the exact bytes of the values embedded in the API's JSON documents. */
 final class DocumentCodec {
@@ -37,6 +38,9 @@ final class DocumentCodec {
             Pattern.compile("(?i);\\s*charset\\s*=\\s*\"?([^;\"\\s]+)");
 
     private DocumentCodec() {}
+
+    /** A key with its values, which are none if it is absent. */
+    record Entry(String key, List<byte[]> values, @Nullable String version) {}
 
     /** A key as it stands in a document. */
     static String key(String key) {
@@ -64,6 +68,14 @@ final class DocumentCodec {
     }
 
     private static Versioned<byte[]> entry(JsonParser parser, byte[] document) throws IOException {
+        Entry entry = event(parser, document);
+        return new Versioned<>("", entry.values().stream().findFirst(), entry.version());
+    }
+
+    /** Reads an object that has a value, siblings or neither. */
+    static Entry event(JsonParser parser, byte[] document) throws IOException {
+        List<byte[]> values = new ArrayList<>();
+        String key = "";
         byte[] value = null;
         String version = null;
         String type = "";
@@ -71,7 +83,13 @@ final class DocumentCodec {
             String name = parser.currentName();
             parser.nextToken();
             switch (name) {
-                case "version" -> version = parser.getText();
+                case "version", "context" -> version = parser.getText();
+                case "key" -> key = URLDecoder.decode(parser.getText().replace("+", "%2B"), UTF_8);
+                case "siblings" -> {
+                    while (parser.nextToken() == JsonToken.START_OBJECT) {
+                        values.addAll(event(parser, document).values());
+                    }
+                }
                 case "contentType" -> type = parser.getText();
                 case "base64" -> value = parser.getBinaryValue();
                 case "text" -> {
@@ -87,7 +105,7 @@ final class DocumentCodec {
                 default -> parser.skipChildren();
             }
         }
-        return new Versioned<>("", Optional.ofNullable(value), version);
+        return new Entry(key, value == null ? values : List.of(value), version);
     }
 
     /** With the blanks around it, which are the value's. */

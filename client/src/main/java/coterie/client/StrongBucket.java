@@ -182,6 +182,49 @@ public final class StrongBucket<T> {
         return PrefixDelete.all(client, path);
     }
 
+    /**
+     * Reads a page of the bucket's change feed. It fails with the code {@code cursor-expired} if
+     * the consumer has to discard its copy and start again.
+     *
+     * @param cursor that of the previous page, {@link ChangePage#START} or {@link ChangePage#NOW}
+     */
+    public CompletableFuture<ChangePage<T>> changes(String cursor) {
+        return changes(cursor, ChangeOptions.DEFAULT);
+    }
+
+    /** Like {@link #changes(String)}, with a filter, a limit or a wait. */
+    public CompletableFuture<ChangePage<T>> changes(String cursor, ChangeOptions options) {
+        return ChangeRequests.page(
+                client::sendWaiting,
+                name,
+                true,
+                cursor,
+                options,
+                event ->
+                        new Versioned<>(
+                                event.key(),
+                                event.values().stream().findFirst().map(codec::decode),
+                                event.version()));
+    }
+
+    /**
+     * Waits until a key differs from what was seen, and reads it. The bucket needs no feed. Cancel
+     * the result to stop waiting.
+     */
+    public CompletableFuture<Versioned<T>> watch(Versioned<T> seen) {
+        return ChangeRequests.watch(
+                client::sendWaiting,
+                request("GET", seen.key()),
+                seen,
+                response ->
+                        versioned(
+                                seen.key(),
+                                response.isAbsent()
+                                        ? null
+                                        : codec.decode(response.successful().body()),
+                                response));
+    }
+
     /** Returns a view of this bucket whose methods wait for their result. */
     public BlockingStrongBucket<T> blocking() {
         return new BlockingStrongBucket<>(this);

@@ -13,6 +13,7 @@ import coterie.http.edge.HttpEdge;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.keys.RequestHeaders;
 import coterie.http.keys.StrongHeaders;
+import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.StrongKeys;
@@ -59,6 +60,7 @@ public final class HttpApi {
     public record Parts(
             KeyValueStore store,
             StrongKeys strong,
+            ChangeFeeds feeds,
             ClusterView cluster,
             ClusterChanges changes,
             ClusterId clusterId,

@@ -44,6 +44,7 @@ import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RouterBuilder;
 import coterie.http.keys.BatchRoute;
+import coterie.http.keys.ChangesRoute;
 import coterie.http.keys.ContentReader;
 import coterie.http.keys.KeyOperations;
 import coterie.http.keys.KeyRoutes;
@@ -53,6 +54,7 @@ import coterie.http.keys.PrefixDeleteRoute;
 import coterie.http.keys.StrongAdmission;
 import coterie.http.keys.StrongRoutes;
 import coterie.http.keys.TransactionRoutes;
+import coterie.http.keys.Watches;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.lock.FencingTokenValidator;
 import coterie.replication.vertx.LockLoop;
@@ -79,6 +81,7 @@ final class RouteTable {
     private final KeyOperations operations;
     private final PrefixDeleteRoute prefixes;
     private final MetadataProposer proposals;
+    private final Watches watches;
 
     RouteTable(Vertx vertx, HttpApi.Parts parts, RequestMeter meter, RouterBuilder routes) {
         this.vertx = vertx;
@@ -90,6 +93,7 @@ final class RouteTable {
         this.operations = new KeyOperations(parts.store(), parts.cluster(), meter);
         this.prefixes =
                 new PrefixDeleteRoute(operations, parts.strong(), list, admission, parts.gate());
+        this.watches = new Watches(parts.feeds(), parts.cluster(), admission, parts.gate());
         this.proposals = new MetadataProposer(parts.cluster(), parts.changes());
     }
 
@@ -102,7 +106,8 @@ final class RouteTable {
 
     private void values() {
         KeyRoutes keys =
-                new KeyRoutes(operations, admission, new ContentReader(parts.maxValueBytes()));
+                new KeyRoutes(
+                        operations, admission, watches, new ContentReader(parts.maxValueBytes()));
         routes.at(
                 "/v1/kv/{bucket}/{key}",
                 reads(ApiOperation.GET, whileOpen(keys::get)),
@@ -117,6 +122,8 @@ final class RouteTable {
         BatchRoute batches =
                 new BatchRoute(operations, admission, parts.gate(), parts.maxValueBytes());
         routes.at("/v1/batch", on(POST, ApiOperation.BATCH, whileOpen(bare(batches::post))));
+        ChangesRoute changes = new ChangesRoute(watches, routes.filter(), parts.meters());
+        routes.at("/v1/changes/{bucket}", on(GET, ApiOperation.CHANGES, whileOpen(changes::get)));
     }
 
     private void strongKeys() {
@@ -130,6 +137,7 @@ final class RouteTable {
                         list,
                         meter,
                         fenced,
+                        watches,
                         new ContentReader(valueBytes));
         routes.at(
                 "/v1/strong/{bucket}/{key}",

@@ -18,8 +18,9 @@ const link = (bucket, key) =>
 /** @param {Bucket} bucket */
 function describe({ strong, properties }) {
   if (strong || !properties) return "linearizable";
-  const { n, r, w, quorum, conflict, ttl } = properties;
-  return `N = ${n}, R = ${r}, W = ${w}, ${quorum}, ${conflict}${ttl ? `, TTL ${ttl}` : ""}`;
+  const { n, r, w, quorum, conflict, ttl, changes } = properties;
+  const extras = (ttl ? `, TTL ${ttl}` : "") + (changes ? `, change feed ${changes}` : "");
+  return `N = ${n}, R = ${r}, W = ${w}, ${quorum}, ${conflict}${extras}`;
 }
 
 /** @param {Held} held */

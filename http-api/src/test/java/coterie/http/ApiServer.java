@@ -52,6 +52,7 @@ public final class ApiServer implements AutoCloseable {
             new WriteSample(3, 2, List.of(900L, 2_000L, 9_000L), List.of(50L, 400L, 500L), 2);
 
     public final FakeStore store;
+    public final FakeFeeds feeds = new FakeFeeds();
     public final FakeRepair repair = new FakeRepair();
     public final ReadinessGate gate = new ReadinessGate("starting");
     public final PrometheusMeterRegistry registry =
@@ -91,6 +92,7 @@ public final class ApiServer implements AutoCloseable {
         return new ClientLimits(
                 10_000,
                 10_000,
+                2,
                 bytes,
                 100,
                 ListRequest.MAX_LIMIT,
@@ -107,6 +109,7 @@ public final class ApiServer implements AutoCloseable {
                         new HttpApi.Parts(
                                 store,
                                 strong,
+                                feeds,
                                 store,
                                 store,
                                 ClusterId.of(

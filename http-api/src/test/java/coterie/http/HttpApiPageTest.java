@@ -37,7 +37,7 @@ class HttpApiPageTest {
     /** Where the code names a header, or gives an answer one. */
     private static final Pattern HEADER =
             Pattern.compile(
-                    "\"((?:Coterie|Sec|X|Content-Security|Cross-Origin)-[\\w-]+)\""
+                    "\"((?:Coterie|Sec|X|Content-Security|Cross-Origin|Last)-[\\w-]+)\""
                             + "|HttpHeaders\\.([A-Z_]+)\\b|Header\\(\"([\\w-]+)\"");
 
     private static ApiServer api;

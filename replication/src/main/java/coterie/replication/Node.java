@@ -2,14 +2,19 @@ package coterie.replication;
 
 import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
+import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.Failure;
+import coterie.replication.api.FeedOutcome;
+import coterie.replication.api.FeedRequest;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
@@ -26,6 +31,8 @@ import coterie.replication.cluster.MetadataLog;
 import coterie.replication.cluster.MetadataLogView;
 import coterie.replication.cluster.ProposalResult;
 import coterie.replication.cluster.RingController;
+import coterie.replication.feed.FeedPoll;
+import coterie.replication.feed.KeyWatch;
 import coterie.replication.hint.HintAges;
 import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.Gossip;
@@ -62,6 +69,8 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.ring.Topology;
+import coterie.storage.ChangeFilter;
+import coterie.storage.ChangeScan;
 import coterie.storage.HintCount;
 import coterie.storage.ShardMap;
 import java.util.ArrayList;
@@ -81,7 +90,13 @@ import org.jspecify.annotations.Nullable;
  * it together with its environments.
  */
 public final class Node
-        implements NodePort, KeyValueStore, StrongKeys, ClusterView, ClusterChanges, PeerListener {
+        implements NodePort,
+                KeyValueStore,
+                StrongKeys,
+                ChangeFeeds,
+                ClusterView,
+                ClusterChanges,
+                PeerListener {
 
     private final NodeId self;
     private final Partitioner partitioner;
@@ -173,7 +188,7 @@ public final class Node
                         part.environment(), settings.backgroundBytesPerSecond(), shardMap.shards());
         ShardContext context =
                 new ShardContext(this, settings, part, new Rings(agreed), budget, number);
-        return new Shard(part, context, partitionsOf(number));
+        return new Shard(part, context, partitionsOf(number), shardMap.shards());
     }
 
     private List<PartitionId> partitionsOf(int shard) {
@@ -296,6 +311,78 @@ public final class Node
     @Override
     public void listStrong(ListRequest request, Consumer<ListOutcome> listener) {
         toStrong(shardOf(request), keys -> keys.list(request, listener), listener);
+    }
+
+    @Override
+    public Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener) {
+        ChangeFilter filter = request.filter();
+        // The parts of a feed go to different shards.
+        int part = filter.firstPartition() / (filter.endPartition() - filter.firstPartition());
+        Shard shard = shards.get(Math.floorMod(filter.bucket().hashCode() + part, shards.size()));
+        FeedPoll poll =
+                new FeedPoll(
+                        shard.context(),
+                        request,
+                        (row, nanos, onEvent, onFailure) ->
+                                readEvent(
+                                        row,
+                                        filter.ofCells(),
+                                        nanos,
+                                        event -> shard.post(() -> onEvent.accept(event)),
+                                        failure -> shard.post(() -> onFailure.accept(failure))),
+                        listener);
+        if (filter.ofCells()) {
+            toStrong(shard, _ -> poll.start(), listener);
+        } else {
+            shard.post(poll::start);
+        }
+        return () -> shard.post(poll::cancel);
+    }
+
+    private void readEvent(
+            ChangeScan.Entry row,
+            boolean isStrong,
+            long timeoutNanos,
+            Consumer<FeedOutcome.Event> onEvent,
+            Consumer<Failure> onFailure) {
+        Key key = row.key();
+        Consumer<Object> listener =
+                outcome -> {
+                    switch (outcome) {
+                        case Failure failure -> onFailure.accept(failure);
+                        case ReadOutcome.Read read ->
+                                onEvent.accept(new FeedOutcome.Event(key, read, null));
+                        case StrongOutcome.Found found ->
+                                onEvent.accept(new FeedOutcome.Event(key, null, found));
+                        case StrongOutcome.Absent _ ->
+                                onEvent.accept(new FeedOutcome.Event(key, null, null));
+                        default -> throw new IllegalStateException("a read ended with " + outcome);
+                    }
+                };
+        if (isStrong) {
+            toStrong(
+                    shardOf(key),
+                    keys -> keys.readSettled(key, row.stamp(), timeoutNanos, listener::accept),
+                    listener);
+        } else {
+            get(
+                    new GetRequest(
+                            key,
+                            row.context(),
+                            null,
+                            ReplicaCount.Word.QUORUM,
+                            Quorum.Kind.SESSION,
+                            timeoutNanos),
+                    listener::accept);
+        }
+    }
+
+    @Override
+    public Runnable watch(Key key, boolean isStrong, long waitNanos, Runnable signal) {
+        Shard shard = shardOf(key);
+        KeyWatch watch = new KeyWatch(shard.context(), key, isStrong, waitNanos, signal);
+        shard.post(watch::start);
+        return () -> shard.post(watch::cancel);
     }
 
     /** A cluster's first request has the disks registered, and tries again meanwhile. */

@@ -1,6 +1,8 @@
 package coterie.replication;
 
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.feed.FeedIndexer;
+import coterie.replication.feed.FeedReplica;
 import coterie.replication.hint.DroppedHintRepair;
 import coterie.replication.hint.HintDelivery;
 import coterie.replication.message.PeerReply;
@@ -53,12 +55,15 @@ public final class Shard {
     private final ExpiryLoop expiry;
     private final Transfers transfers;
     private final Reporting reporting;
+    private final FeedReplica feeds;
+    private final FeedIndexer indexer;
 
     /**
      * @param context what all its roles may know
      * @param partitions those that the shard has
+     * @param shards the number of shards of the node
      */
-    Shard(ShardParts parts, ShardContext context, List<PartitionId> partitions) {
+    Shard(ShardParts parts, ShardContext context, List<PartitionId> partitions, int shards) {
         this.parts = parts;
         this.context = context;
         DroppedHintRepair missedHints = new DroppedHintRepair(context);
@@ -78,6 +83,8 @@ public final class Shard {
         this.expiry = ExpiryLoop.ofRecords(context);
         this.transfers = new Transfers(repair, partitions);
         this.reporting = new Reporting(context, parts.mailbox());
+        this.feeds = new FeedReplica(context, completeness, strong, partitions, shards);
+        this.indexer = new FeedIndexer(context);
     }
 
     /** Begins what it does of its own accord. */
@@ -89,6 +96,7 @@ public final class Shard {
         scrub.start();
         transfers.start();
         expiry.startIfUpgraded();
+        indexer.reconcile();
     }
 
     /**
@@ -109,6 +117,7 @@ public final class Shard {
             hintDelivery.ringChanged();
         }
         expiry.startIfUpgraded();
+        indexer.reconcile();
     }
 
     /** Takes another node's request: serves it, now or later, or rejects it. */
@@ -127,6 +136,7 @@ public final class Shard {
             case PeerRequest.Probe probe ->
                     context.reply(from, new PeerReply.Present(probe.id(), context.epoch()));
             case ReportRequest report -> reporting.serve(from, report);
+            case PeerRequest.OfFeed<?> feed -> feeds.serve(from, feed);
             case RegisterRequest<?> register -> strong.serve(from, register);
             case RepairRequest<?> repair -> partner.serve(from, repair);
         }

@@ -112,6 +112,11 @@ public enum Setting {
             Topic.LIMITS,
             Range.numbers(1, 1_000_000).withDefault("16384"),
             "the maximum number of requests in flight"),
+    LIMITS_WATCHERS(
+            "limits.watchers",
+            Topic.LIMITS,
+            Range.numbers(1, 1_000_000).withDefault("10000"),
+            "the maximum number of requests that wait for a change"),
     LIMITS_BYTES(
             "limits.bytes",
             Topic.LIMITS,

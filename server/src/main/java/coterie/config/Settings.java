@@ -177,6 +177,7 @@ public record Settings(
         return new ClientLimits(
                 values.number(Setting.LIMITS_CONNECTIONS),
                 values.number(Setting.LIMITS_REQUESTS),
+                values.number(Setting.LIMITS_WATCHERS),
                 values.bytesOrAuto(Setting.LIMITS_BYTES).orElse(auto),
                 values.number(Setting.LIMITS_CLIENT_PERCENT),
                 values.number(Setting.LIMITS_LISTING_KEYS),

@@ -147,6 +147,7 @@ public final class Server {
                 node,
                 node,
                 node,
+                node,
                 clusterId,
                 new KnownAddresses(identity, node, transport),
                 stores,

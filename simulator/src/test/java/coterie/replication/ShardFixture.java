@@ -165,7 +165,7 @@ public final class ShardFixture {
                         new Rings(node.agreed()),
                         new BackgroundBudget(parts.environment(), budgetBytes, 1),
                         0);
-        return new Actors(node, new Shard(parts, context, ring.partitioner().all()), engine);
+        return new Actors(node, new Shard(parts, context, ring.partitioner().all(), 1), engine);
     }
 
     /** Passes on only those calls that are heard; to others the engine has too much to do. */

@@ -1,6 +1,7 @@
 package coterie.storage;
 
 import coterie.ring.Key;
+import java.util.function.Supplier;
 
 /**
  * A mutable view of one partition's cells during an update. It includes all earlier changes,
@@ -34,4 +35,7 @@ public interface Cells {
 
     /** Moves the key's row in the expiry index. {@code Value.NEVER} stands for no row. */
     void moveExpiry(Key key, long fromMillis, long toMillis);
+
+    /** Moves the key to the end of its bucket's change index, if there is one. */
+    void changed(Key key, Supplier<Stamp> stamp);
 }

@@ -7,6 +7,7 @@ import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -81,6 +82,15 @@ public interface StorageEngine {
 
     /** False only if the expiry index is empty, so that it need not be scanned. */
     boolean hasExpiries();
+
+    /** Queues a step. Its result is whether no further step is needed. */
+    void index(IndexStep step, CellListener<Boolean> listener);
+
+    /** The buckets that have had a change index since the shard was opened. */
+    SortedSet<String> indexedBuckets();
+
+    /** Sets the only listener for changes, or removes it. */
+    void listen(@Nullable ChangeListener listener);
 
     /**
      * The durable hints of each target that has any, sorted by target; kept in memory. From any

@@ -7,4 +7,12 @@ package coterie.storage;
  * @param <P> the result type
  */
 public sealed interface TableScan<P>
-        permits Scan, CellScan, TombstoneScan, ExpiryScan, HintScan, Listing, CellListing {}
+        permits Scan,
+                CellScan,
+                TombstoneScan,
+                ExpiryScan,
+                HintScan,
+                Listing,
+                CellListing,
+                ChangeScan,
+                StampScan {}

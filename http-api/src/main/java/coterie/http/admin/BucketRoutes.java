@@ -24,6 +24,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.concurrent.ThreadLocalRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Handles {@code /v1/buckets/{bucket}}: the properties of a bucket, which are part of the cluster
@@ -36,7 +38,9 @@ public final class BucketRoutes {
 
     private static final String EARLIER_N = "Coterie-Earlier-N";
     private static final String PATH = "/v1/buckets/";
-    private static final List<String> MEMBERS = List.of("n", "r", "w", "quorum", "conflict", "ttl");
+    private static final List<String> MEMBERS =
+            List.of("n", "r", "w", "quorum", "conflict", "ttl", "changes");
+    private static final long MIN_CHANGES_MILLIS = 3_600_000;
 
     private final ClusterView cluster;
     private final MetadataProposer proposals;
@@ -71,6 +75,9 @@ public final class BucketRoutes {
         document.put("conflict", Json.label(properties.conflict()));
         if (properties.ttlMillis() != 0) {
             document.put("ttl", Quantities.timeText(properties.ttlMillis()));
+        }
+        if (properties.changesMillis() != 0) {
+            document.put("changes", Quantities.timeText(properties.changesMillis()));
         }
         return document;
     }
@@ -135,7 +142,8 @@ public final class BucketRoutes {
 
     private void set(HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
         if (command.properties().needsUpgrade()) {
-            Expiry.requireUpgrade(cluster);
+            Expiry.requireUpgrade(
+                    cluster, command.properties().ttlMillis() != 0 ? "expiry" : "a change feed");
         }
         proposals.propose(
                 exchange,
@@ -182,13 +190,33 @@ public final class BucketRoutes {
                         ? 0
                         : Expiry.parseTtl(
                                 "ttl", ttl.isTextual() ? ttl.textValue() : ttl.toString());
+        long changesMillis = changesMillis(document.get("changes"));
         try {
-            return new BucketProperties(replicas, r, w, kind, conflict).withTtl(ttlMillis);
+            // The id is ignored if the bucket already has a feed with this retention.
+            return new BucketProperties(replicas, r, w, kind, conflict)
+                    .withTtl(ttlMillis)
+                    .withFeed(changesMillis, ThreadLocalRandom.current().nextLong() | 1);
         } catch (IllegalArgumentException e) {
             throw new RequestRejectedException(
                     Problem.invalidQuorum(
                             String.valueOf(e.getMessage()), replicas, count(r), count(w), members));
         }
+    }
+
+    private static long changesMillis(@Nullable JsonNode given) {
+        if (given == null || "none".equals(given.textValue())) {
+            return 0;
+        }
+        long millis;
+        try {
+            millis = Quantities.time(given.asText()).toMillis();
+        } catch (IllegalArgumentException _) {
+            millis = 0;
+        }
+        if (millis < MIN_CHANGES_MILLIS || millis > BucketProperties.MAX_CHANGES_MILLIS) {
+            throw wrong("changes", given, "a duration from 1h to 90d, such as 7d, or none");
+        }
+        return millis;
     }
 
     private static ReplicaCount count(JsonNode document, String name, ReplicaCount standard) {

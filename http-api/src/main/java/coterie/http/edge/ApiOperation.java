@@ -14,6 +14,9 @@ public enum ApiOperation {
     /** Its route checks the role for each request. */
     BATCH(RequiredRole.ANY_ROLE),
     PREFIX_DELETE(RequiredRole.WRITE),
+    CHANGES(RequiredRole.READ),
+    /** A read of one key that waits, and would distort the latency of reads. */
+    WATCH(RequiredRole.READ),
     STRONG_GET(RequiredRole.READ),
     STRONG_PUT(RequiredRole.WRITE),
     STRONG_DELETE(RequiredRole.WRITE),

@@ -23,7 +23,13 @@ final class ClientQuotas {
      * The quotas of one address, or of all clients. Headers are counted separately, so that
      * pipelined requests cannot use up the space for their own bodies.
      */
-    record Share(Quota connections, Quota requests, Quota heads, Quota bytesIn, Quota bytesOut) {}
+    record Share(
+            Quota connections,
+            Quota requests,
+            Quota watchers,
+            Quota heads,
+            Quota bytesIn,
+            Quota bytesOut) {}
 
     private record Account(Share share, int connections) {}
 
@@ -44,10 +50,13 @@ final class ClientQuotas {
                 new Share(
                         new Quota("connections", limits.connections()),
                         new Quota("requests", limits.requests()),
+                        new Quota("watchers", limits.watchers()),
                         new Quota("request header bytes", limits.bytes()),
                         new Quota("request body bytes", Math.max(valueBytes, limits.bytes())),
                         new Quota("response bytes", limits.bytes()));
         meters.gauge("coterie.http.connections", "Client connections", all.connections()::used);
+        meters.gauge(
+                "coterie.http.watchers", "Requests that wait for a change", all.watchers()::used);
         meters.gauge(
                 "coterie.http.held.bytes",
                 "Bytes of requests and responses in flight",
@@ -109,6 +118,7 @@ final class ClientQuotas {
         return new Share(
                 all.connections().part(percent, 1),
                 all.requests().part(percent, 1),
+                all.watchers().part(percent, 1),
                 all.heads().part(percent, 1),
                 all.bytesIn().part(percent, valueBytes),
                 all.bytesOut().part(percent, 1));

@@ -114,12 +114,13 @@ public record Expiry(String asSent, long ttlMillis, long atMillis) {
         }
     }
 
-    /** Rejects a request that would store an expiry while a member may be unable to read it. */
-    public static void requireUpgrade(ClusterView cluster) {
+    /** Rejects the use of a feature while a member may not support it. */
+    public static void requireUpgrade(ClusterView cluster, String feature) {
         if (!cluster.agreed().isUpgraded()) {
             throw new RequestRejectedException(
                     Problem.notReady(
-                            "expiry is available once the upgrade is final: every member must run"
+                            feature
+                                    + " is available once the upgrade is final: every member must run"
                                     + " this version without upgrade.hold"));
         }
     }
@@ -128,7 +129,7 @@ public record Expiry(String asSent, long ttlMillis, long atMillis) {
     public long resolve(ClusterView cluster, String bucket) {
         long ttl = asSent.isEmpty() ? cluster.agreed().bucket(bucket).ttlMillis() : ttlMillis;
         if (ttl != 0 || atMillis != Value.NEVER) {
-            requireUpgrade(cluster);
+            requireUpgrade(cluster, "expiry");
         }
         if (ttl == 0) {
             return atMillis;

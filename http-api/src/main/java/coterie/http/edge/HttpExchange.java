@@ -55,6 +55,7 @@ public final class HttpExchange implements Completable<Void> {
     private final ClientConnection client;
     private final Framing framing;
     private final boolean head;
+    private @Nullable Runnable afterWaiting;
     private boolean hasPlace;
     private boolean finished;
     private boolean hasTag;
@@ -119,6 +120,25 @@ public final class HttpExchange implements Completable<Void> {
             throw new RequestRejectedException(rejection);
         }
         hasPlace = true;
+    }
+
+    /**
+     * Counts the request among the watchers instead of the requests, until it ends.
+     *
+     * @param cleanUp runs once, when the request has its response or its client has gone
+     * @throws RequestRejectedException if there are too many watchers
+     */
+    public void becomeWatcher(Runnable cleanUp) {
+        Problem rejection = client.share().watchers().tryTake(1);
+        if (rejection != null) {
+            throw new RequestRejectedException(rejection);
+        }
+        if (hasPlace) {
+            hasPlace = false;
+            client.share().requests().giveBack(1);
+        }
+        afterWaiting = cleanUp;
+        response.closeHandler(_ -> abandon());
     }
 
     /**
@@ -311,6 +331,10 @@ public final class HttpExchange implements Completable<Void> {
             if (hasPlace) {
                 client.share().requests().giveBack(1);
             }
+            if (afterWaiting != null) {
+                client.share().watchers().giveBack(1);
+                afterWaiting.run();
+            }
             client.answered();
             report.ended(status);
         }
@@ -324,6 +348,12 @@ public final class HttpExchange implements Completable<Void> {
     /** Answers with a problem. */
     public void problem(Problem problem) {
         if (isOver()) {
+            abandon();
+            return;
+        }
+        if (response.headWritten()) {
+            // A stream that has begun can only be broken off.
+            framing.hangUp();
             abandon();
             return;
         }

@@ -13,6 +13,7 @@ public enum ProblemCode {
     ID_IN_USE(409, "id-in-use", "The id is already in use"),
     LOCKED(409, "locked", "The lock is held by another owner"),
     LOST(409, "lost", "The lock is no longer held"),
+    CURSOR_EXPIRED(410, "cursor-expired", "The cursor has expired"),
     PRECONDITION_FAILED(412, "precondition-failed", "The condition does not hold"),
     FENCED(412, "fenced", "The fencing token is outdated"),
     VALUE_TOO_LARGE(413, "value-too-large", "The value is too large"),

@@ -1,5 +1,7 @@
 package coterie.http.edge;
 
+import java.util.Set;
+import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /** Controls whether the node currently accepts client requests for data. Thread-safe. */
@@ -8,6 +10,7 @@ public final class ReadinessGate {
     private volatile @Nullable String closedBecause;
     private volatile boolean draining;
     private boolean closed;
+    private final Set<Runnable> listeners = ConcurrentHashMap.newKeySet();
 
     /**
      * A closed gate.
@@ -44,6 +47,20 @@ public final class ReadinessGate {
     public synchronized void close(String reason) {
         closed = true;
         closedBecause = reason;
+        listeners.forEach(Runnable::run);
+    }
+
+    /**
+     * Runs a short task, on any thread and perhaps twice, once the gate has closed permanently.
+     *
+     * @return an action that cancels it
+     */
+    public Runnable whenClosed(Runnable task) {
+        listeners.add(task);
+        if (!isOpen() && isClosedForGood()) {
+            task.run();
+        }
+        return () -> listeners.remove(task);
     }
 
     /**

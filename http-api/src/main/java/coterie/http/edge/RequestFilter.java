@@ -33,6 +33,14 @@ public record RequestFilter(BrowserGuard browsers, Authentication authentication
             throw new RequestRejectedException(rejection);
         }
         exchange.takePlace();
+        serveIfAllowed(exchange, target, endpoint);
+    }
+
+    /**
+     * Checks the caller's credentials and role. A stream repeats that, since they can be revoked.
+     */
+    public void serveIfAllowed(
+            HttpExchange exchange, RequestTarget target, RouterBuilder.Endpoint endpoint) {
         authentication.identify(
                 exchange,
                 caller -> {

@@ -47,7 +47,7 @@ public final class RequestTelemetry {
 
     private final Sinks audience;
     private final HttpServerRequest request;
-    private final ApiOperation operation;
+    private ApiOperation operation;
     private final long startedNanos = System.nanoTime();
     private final Spans.@Nullable Open span;
     private @Nullable Credential caller;
@@ -69,6 +69,15 @@ public final class RequestTelemetry {
 
     ApiOperation operation() {
         return operation;
+    }
+
+    /** Counts the request as a watch from now on. */
+    public void watches() {
+        operation = ApiOperation.WATCH;
+    }
+
+    public boolean isWatch() {
+        return operation == ApiOperation.WATCH;
     }
 
     void askedBy(Credential known) {

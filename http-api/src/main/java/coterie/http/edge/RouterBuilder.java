@@ -121,6 +121,10 @@ public final class RouterBuilder {
         };
     }
 
+    public RequestFilter filter() {
+        return reception;
+    }
+
     /** The router, to be used once every path has been added. Safe from any event loop. */
     public Router router() {
         return router;

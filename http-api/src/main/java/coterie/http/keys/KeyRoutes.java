@@ -31,14 +31,20 @@ import org.jspecify.annotations.Nullable;
 /** Handles {@code /v1/kv/{bucket}/{key}}: reads, writes and deletes of ordinary keys. */
 public final class KeyRoutes {
 
-    private static final Set<String> READ_PARAMETERS = Set.of("replica");
+    private static final Set<String> READ_PARAMETERS = Set.of("replica", Watches.WAIT);
 
     private final KeyOperations keys;
     private final ClusterView cluster;
     private final AdmissionControl admission;
+    private final Watches watches;
     private final ContentReader contents;
 
-    public KeyRoutes(KeyOperations keys, AdmissionControl admission, ContentReader contents) {
+    public KeyRoutes(
+            KeyOperations keys,
+            AdmissionControl admission,
+            Watches watches,
+            ContentReader contents) {
+        this.watches = watches;
         this.keys = keys;
         this.cluster = keys.cluster();
         this.admission = admission;
@@ -51,6 +57,14 @@ public final class KeyRoutes {
         ContextTokens.Seen seen = seen(key, asked);
         Map<String, byte[]> parameters = target.parameters(READ_PARAMETERS);
         byte[] replica = parameters.get("replica");
+        long waitNanos = Watches.waitNanos(parameters);
+        if (waitNanos > 0 && replica != null) {
+            throw RequestRejectedException.badRequest("wait cannot be combined with replica");
+        }
+        if (waitNanos > 0) {
+            watch(exchange, key, seen, asked, waitNanos);
+            return;
+        }
         if (replica != null) {
             if (asked.isSession()) {
                 throw RequestHeaders.noSession("?replica=");
@@ -76,6 +90,25 @@ public final class KeyRoutes {
                                 timeoutNanos,
                                 exchange.report().trace(key, asked.n(), false),
                                 outcome -> answerOnLoop(exchange, key, asked, outcome)));
+    }
+
+    private void watch(
+            HttpExchange exchange,
+            Key key,
+            ContextTokens.@Nullable Seen seen,
+            RequestHeaders asked,
+            long waitNanos) {
+        watches.<ReadOutcome>watch(
+                exchange,
+                key,
+                false,
+                waitNanos,
+                (timeoutNanos, listener) ->
+                        keys.get(key, seen, asked, timeoutNanos, null, listener),
+                outcome ->
+                        outcome instanceof ReadOutcome.Read read
+                                && ReadResponseWriter.isKnown(exchange, key, read.siblings()),
+                outcome -> answer(exchange, key, asked, outcome));
     }
 
     private void answerOnLoop(

@@ -87,7 +87,7 @@ public final class ListRoute {
                 timeoutNanos);
     }
 
-    private static byte @Nullable [] key(Map<String, byte[]> parameters, String name) {
+    static byte @Nullable [] key(Map<String, byte[]> parameters, String name) {
         byte[] text = parameters.get(name);
         if (text == null) {
             return null;

@@ -3,6 +3,8 @@ package coterie.http.keys;
 import com.fasterxml.jackson.core.JsonGenerator;
 import coterie.http.edge.Json;
 import coterie.http.edge.PercentEncoding;
+import coterie.replication.api.FeedOutcome;
+import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -94,6 +96,33 @@ public final class ObjectDocument {
                 json.writeEndObject();
             }
             json.writeEndArray();
+            json.writeEndObject();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        return bytes.toByteArray();
+    }
+
+    /** An event of a change feed, on one line. */
+    static byte[] toJson(FeedOutcome.Event event) {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream(256);
+        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+            begin(event.key(), json);
+            ReadOutcome.Read read = event.ordinary();
+            StrongOutcome.Found found = event.strong();
+            if (event.isDeleted()) {
+                json.writeBooleanField("deleted", true);
+            } else if (read != null) {
+                json.writeStringField(
+                        "context",
+                        ContextTokens.encode(
+                                event.key(), read.siblings().context(), read.latestMillis()));
+                writeSiblings(read.siblings(), true, json);
+            } else if (found != null) {
+                json.writeStringField("version", found.version().toString());
+                json.writeStringField("contentType", found.content().contentType());
+                writeValue(found.content(), true, json);
+            }
             json.writeEndObject();
         } catch (IOException e) {
             throw new UncheckedIOException(e);

@@ -52,9 +52,7 @@ final class ReadResponseWriter {
 
     static void write(
             HttpExchange exchange, Key key, ReadOutcome.Read read, boolean hasStrongKeys) {
-        // For generated clients, which need one response type and treat 300 as an error.
-        boolean isAlwaysDocument =
-                RequestTarget.of(exchange.request().uri()).path().startsWith(SIBLINGS);
+        boolean isAlwaysDocument = isAlwaysDocument(exchange);
         Siblings siblings = read.siblings();
         exchange.header(HttpHeaders.VARY, SELECTORS);
         evidence(exchange, read.evidence());
@@ -66,22 +64,13 @@ final class ReadResponseWriter {
             exchange.problem(notFound(key, siblings, hasStrongKeys));
             return;
         }
-        Content single =
-                siblings.values().size() == 1
-                                && siblings.values().getFirst().value() instanceof Content content
-                        ? content
-                        : null;
-        boolean document =
-                single == null
-                        || isAlwaysDocument
-                        || AcceptHeader.objectDocument(
-                                HeaderValues.listed(exchange, HttpHeaders.ACCEPT),
-                                single.contentType());
+        Content single = single(siblings);
+        boolean document = isDocument(exchange, single);
         String tag = EntityTag.of(key, siblings, document);
         exchange.tag(tag);
         Expiry.announce(exchange, single);
         int status = single != null || isAlwaysDocument ? 200 : 300;
-        if (status == 200 && conditionAnswered(exchange, tag)) {
+        if ((status == 200 || exchange.report().isWatch()) && conditionAnswered(exchange, tag)) {
             return;
         }
         if (single != null && !document) {
@@ -90,6 +79,34 @@ final class ReadResponseWriter {
             byte[] body = ObjectDocument.toJson(key, token, siblings);
             exchange.end(status, OBJECT_TYPE, body);
         }
+    }
+
+    /** For generated clients, which need one response type and treat 300 as an error. */
+    private static boolean isAlwaysDocument(HttpExchange exchange) {
+        return RequestTarget.of(exchange.request().uri()).path().startsWith(SIBLINGS);
+    }
+
+    private static @Nullable Content single(Siblings siblings) {
+        return siblings.values().size() == 1
+                        && siblings.values().getFirst().value() instanceof Content content
+                ? content
+                : null;
+    }
+
+    private static boolean isDocument(HttpExchange exchange, @Nullable Content single) {
+        return single == null
+                || isAlwaysDocument(exchange)
+                || AcceptHeader.objectDocument(
+                        HeaderValues.listed(exchange, HttpHeaders.ACCEPT), single.contentType());
+    }
+
+    /** Whether a watcher has these siblings. One without an entity tag has none. */
+    static boolean isKnown(HttpExchange exchange, Key key, Siblings siblings) {
+        return siblings.isAbsent()
+                ? !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)
+                : HeaderValues.isKnown(
+                        exchange,
+                        EntityTag.of(key, siblings, isDocument(exchange, single(siblings))));
     }
 
     static Problem notFound(Key key, Siblings siblings, boolean hasStrongKeys) {

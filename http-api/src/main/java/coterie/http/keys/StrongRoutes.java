@@ -36,6 +36,7 @@ public final class StrongRoutes {
     private final ListRoute list;
     private final RequestMeter meter;
     private final StrongAdmission admission;
+    private final Watches watches;
     private final ContentReader contents;
 
     public StrongRoutes(
@@ -44,7 +45,9 @@ public final class StrongRoutes {
             ListRoute list,
             RequestMeter meter,
             StrongAdmission admission,
+            Watches watches,
             ContentReader contents) {
+        this.watches = watches;
         this.keys = keys;
         this.cluster = cluster;
         this.list = list;
@@ -54,7 +57,9 @@ public final class StrongRoutes {
     }
 
     public void get(HttpExchange exchange, RequestTarget target) {
-        Key key = key(exchange, target);
+        Key key = KeyPath.key(target.path());
+        long waitNanos = Watches.waitNanos(target.parameters(Set.of(Watches.WAIT)));
+        StrongHeaders.rejectOthers(exchange.headers());
         // The value's type is left out, so that the answer is the same where there is no value.
         if (AcceptHeader.objectDocument(HeaderValues.listed(exchange, HttpHeaders.ACCEPT), "")) {
             throw RequestRejectedException.badRequest(
@@ -64,6 +69,14 @@ public final class StrongRoutes {
         }
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         FencingToken fence = StrongHeaders.fence(exchange.headers());
+        if (waitNanos > 0 && fence != null) {
+            throw RequestRejectedException.badRequest(
+                    "wait cannot be combined with " + StrongHeaders.FENCE);
+        }
+        if (waitNanos > 0) {
+            watch(exchange, new StrongRequest(key, null, null, timeoutNanos), waitNanos);
+            return;
+        }
         if (fence != null) {
             // The key remembers the token, and rejects lower ones from then on.
             RequestFilter.require(exchange, Grant.Role.WRITE, key.bucket());
@@ -72,6 +85,21 @@ public final class StrongRoutes {
                 exchange,
                 new StrongRequest(key, null, fence, timeoutNanos, trace(exchange, key)),
                 null);
+    }
+
+    private void watch(HttpExchange exchange, StrongRequest read, long waitNanos) {
+        watches.<StrongOutcome>watch(
+                exchange,
+                read.key(),
+                true,
+                waitNanos,
+                (timeoutNanos, listener) -> keys.strong(read.within(timeoutNanos), listener),
+                outcome ->
+                        outcome instanceof StrongOutcome.Found found
+                                ? HeaderValues.isKnown(exchange, StrongHeaders.tag(found.version()))
+                                : outcome instanceof StrongOutcome.Absent
+                                        && !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH),
+                outcome -> answer(exchange, read, outcome));
     }
 
     public void put(HttpExchange exchange, RequestTarget target) {

@@ -62,7 +62,7 @@ class AccessTest {
                     route.methods() == null ? Set.<HttpMethod>of() : route.methods()) {
                 String path = route.getName().replaceAll("\\{\\w+}", "x");
                 boolean reads = method.equals(HttpMethod.GET) || method.equals(HttpMethod.HEAD);
-                boolean ofKeys = path.matches("/v1/(kv|siblings|strong|locks)/.*");
+                boolean ofKeys = path.matches("/v1/(kv|siblings|strong|locks|changes)/.*");
                 boolean ofAdmins =
                         path.matches("/v1/(tokens|node/b).*")
                                 || (!reads && path.matches("/v1/(cluster|buckets|anti).*"));

@@ -41,6 +41,7 @@ class BatchRouteTest {
                 new ClientLimits(
                         100,
                         requests,
+                        1,
                         bytes,
                         100,
                         1_000,

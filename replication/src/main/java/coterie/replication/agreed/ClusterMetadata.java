@@ -99,7 +99,8 @@ public record ClusterMetadata(
             case Command.Dropped dropped ->
                     with(membership.dropped(dropped.member(), dropped.since()), addresses);
             case Command.Relocate relocate -> relocate(relocate);
-            case Command.NewGeneration on -> with(membership.goingOnAt(on.epoch()), addresses);
+            case Command.NewGeneration on ->
+                    withNewFeeds(on.epoch()).with(membership.goingOnAt(on.epoch()), addresses);
             case Command.Identify identify -> identify(identify.id());
             case Command.SetDisk set -> set(set);
             case Command.SetStrongCopies set -> with(membership, strong.withCopies(set.copies()));
@@ -107,6 +108,14 @@ public record ClusterMetadata(
             case Command.AddCredential add -> add(add.credential());
             case Command.RevokeCredential revoke -> revoke(revoke.name());
         };
+    }
+
+    /** A restored or recovered cluster may lack writes that consumers have seen. */
+    private ClusterMetadata withNewFeeds(Epoch epoch) {
+        TreeMap<String, BucketProperties> renewed = new TreeMap<>(buckets);
+        renewed.replaceAll((_, one) ->
+                one.withFeed(one.changesMillis(), (one.feedId() + 2 * epoch.value()) | 1));
+        return new ClusterMetadata(membership, addresses, renewed, id, strong, credentials, lease);
     }
 
     /** An id is given once: whoever comes second has heard of no other one. */
@@ -194,9 +203,13 @@ public record ClusterMetadata(
         BucketProperties before = bucket(set.bucket());
         // Until the copies are agreed on, a member may run a version whose state has no earlier n.
         boolean remembers = strong.areAgreed() && !set.forgets();
+        BucketProperties wanted = set.properties();
+        boolean keepsFeed = wanted.changesMillis() == before.changesMillis();
         changed.put(
                 set.bucket(),
-                set.properties()
+                wanted.withFeed(
+                                wanted.changesMillis(),
+                                keepsFeed ? before.feedId() : wanted.feedId())
                         .after(
                                 remembers
                                         ? before.earlierN().with(before.n())

@@ -369,11 +369,19 @@ public final class MetadataCodec {
     /** The properties that version 0.2.0 does not have. */
     private static void putExtended(Output out, BucketProperties properties) {
         out.varint(properties.ttlMillis());
+        out.varint(properties.changesMillis());
+        if (properties.changesMillis() != 0) {
+            out.u64(properties.feedId());
+        }
     }
 
     private static BucketProperties extended(Input in, BucketProperties properties)
             throws MalformedException {
-        return properties.withTtl(in.varint());
+        long ttlMillis = in.varint();
+        long changesMillis = in.varint();
+        return properties
+                .withTtl(ttlMillis)
+                .withFeed(changesMillis, changesMillis == 0 ? 0 : in.u64());
     }
 
     private static void put(Output out, Command.SetLease set) {

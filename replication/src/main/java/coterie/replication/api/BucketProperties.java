@@ -14,6 +14,8 @@ import coterie.storage.StoredRecord;
  *     written
  * @param ttlMillis the time to live of values that are written without their own, or 0 for none; it
  *     applies to strong keys too
+ * @param changesMillis how long a consumer of the change feed may stay away, or 0 for no feed
+ * @param feedId changes whenever all cursors become invalid; 0 for no feed
  */
 public record BucketProperties(
         int n,
@@ -22,12 +24,17 @@ public record BucketProperties(
         Quorum.Kind kind,
         Conflict conflict,
         ReplicationFactors earlierN,
-        long ttlMillis) {
+        long ttlMillis,
+        long changesMillis,
+        long feedId) {
     /** The shortest time to live. */
     public static final long MIN_TTL_MILLIS = 1_000;
 
     /** The longest time to live: 36,500 days. */
     public static final long MAX_TTL_MILLIS = 36_500 * 86_400_000L;
+
+    /** The longest retention of a change feed: 90 days. */
+    public static final long MAX_CHANGES_MILLIS = 90 * 86_400_000L;
 
     /** How concurrent values are resolved. The ordinals are stored: append only. */
     public enum Conflict {
@@ -60,6 +67,12 @@ public record BucketProperties(
         if (ttlMillis != 0 && (ttlMillis < MIN_TTL_MILLIS || ttlMillis > MAX_TTL_MILLIS)) {
             throw new IllegalArgumentException("a time to live of " + ttlMillis + " ms");
         }
+        if (changesMillis < 0
+                || changesMillis > MAX_CHANGES_MILLIS
+                || (changesMillis == 0) != (feedId == 0)) {
+            throw new IllegalArgumentException(
+                    "a feed of " + changesMillis + " ms with the id " + feedId);
+        }
         if (kind == Quorum.Kind.SESSION) {
             throw new IllegalArgumentException("only a request can ask for a session");
         }
@@ -68,22 +81,30 @@ public record BucketProperties(
     /** Of a bucket that has had no other n. */
     public BucketProperties(
             int n, ReplicaCount r, ReplicaCount w, Quorum.Kind kind, Conflict conflict) {
-        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0);
+        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0);
     }
 
     /** The same, of a bucket that has had these numbers of replicas. */
     public BucketProperties after(ReplicationFactors had) {
-        return new BucketProperties(n, r, w, kind, conflict, had.without(n), ttlMillis);
+        return new BucketProperties(
+                n, r, w, kind, conflict, had.without(n), ttlMillis, changesMillis, feedId);
     }
 
     /** The same with this default time to live, or with 0 for none. */
     public BucketProperties withTtl(long millis) {
-        return new BucketProperties(n, r, w, kind, conflict, earlierN, millis);
+        return new BucketProperties(
+                n, r, w, kind, conflict, earlierN, millis, changesMillis, feedId);
+    }
+
+    /** The same with this change feed, or with 0 ms for none. */
+    public BucketProperties withFeed(long millis, long id) {
+        return new BucketProperties(
+                n, r, w, kind, conflict, earlierN, ttlMillis, millis, millis == 0 ? 0 : id);
     }
 
     /** Whether it has a property that version 0.2.0 cannot read. */
     public boolean needsUpgrade() {
-        return ttlMillis != 0;
+        return ttlMillis != 0 || changesMillis != 0;
     }
 
     private static void check(String name, ReplicaCount count, int n) {

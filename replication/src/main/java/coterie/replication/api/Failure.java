@@ -14,7 +14,8 @@ public sealed interface Failure
                 ListOutcome,
                 StrongOutcome,
                 TransactionOutcome,
-                SnapshotOutcome {
+                SnapshotOutcome,
+                FeedOutcome {
 
     /**
      * Too few replicas responded, the quorum became impossible, or a read did not reach its

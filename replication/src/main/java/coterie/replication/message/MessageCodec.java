@@ -141,6 +141,21 @@ public final class MessageCodec {
             case WitnessRequest.KIND -> WitnessRequest.decode(epoch, in);
             case PositionReport.KIND -> PositionReport.decode(epoch, in);
             case WitnessReply.KIND -> WitnessReply.decode(epoch, in);
+            default -> ofFeed(kind, id, epoch, in);
+        };
+    }
+
+    private static @Nullable Message ofFeed(int kind, long id, Epoch epoch, Input in)
+            throws MalformedException {
+        return switch (kind) {
+            case PeerRequest.Changes.KIND -> PeerRequest.Changes.decode(id, epoch, in);
+            case PeerRequest.AwaitChanges.KIND ->
+                    new PeerRequest.AwaitChanges(
+                            PeerRequest.Changes.decode(id, epoch, in), MessageFields.count(in));
+            case PeerRequest.Stamps.KIND -> PeerRequest.Stamps.decode(id, epoch, in);
+            case PeerRequest.Watch.KIND -> PeerRequest.Watch.decode(id, epoch, in);
+            case PeerReply.ChangePage.KIND -> PeerReply.ChangePage.decode(id, epoch, in);
+            case PeerReply.Stamped.KIND -> PeerReply.Stamped.decode(id, epoch, in);
             default -> null;
         };
     }

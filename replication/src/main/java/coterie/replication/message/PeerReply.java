@@ -5,9 +5,13 @@ import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
+import coterie.storage.ChangePosition;
+import coterie.storage.ChangeScan;
 import coterie.storage.SharedRecord;
+import coterie.storage.Stamp;
 import coterie.storage.StoredRecord;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.codec.ChangeCodec;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -29,6 +33,8 @@ public sealed interface PeerReply extends Message
                 PeerReply.Present,
                 PeerReply.Reported,
                 PeerReply.Refused,
+                PeerReply.ChangePage,
+                PeerReply.Stamped,
                 RegisterReply,
                 RepairReply {
 
@@ -345,6 +351,93 @@ public sealed interface PeerReply extends Message
                                 in.text()));
             }
             return new TraceSteps(id, epoch, steps);
+        }
+    }
+
+    /**
+     * A page of a shard's change index.
+     *
+     * @param shards the number of shards of the node
+     * @param isComplete whether the shard had every write that it ever acknowledged, and was in the
+     *     request's epoch
+     */
+    record ChangePage(long id, Epoch epoch, int shards, boolean isComplete, ChangeScan.Result page)
+            implements PeerReply {
+        private static final int COMPLETE = 1;
+        private static final int AT_END = 2;
+        private static final int INDEXED = 4;
+        static final int KIND = 0xD0;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u8(shards - 1);
+            out.u8(
+                    (isComplete ? COMPLETE : 0)
+                            | (page.isAtEnd() ? AT_END : 0)
+                            | (page.isIndexed() ? INDEXED : 0));
+            ChangeCodec.put(out, page.from());
+            out.varint(page.to());
+            out.varint(page.entries().size());
+            for (ChangeScan.Entry entry : page.entries()) {
+                out.varint(entry.position());
+                MessageFields.putKey(out, entry.key());
+                ChangeCodec.put(out, entry.stamp());
+                VersionCodec.encode(out, entry.context());
+            }
+        }
+
+        static ChangePage decode(long id, Epoch epoch, Input in) throws MalformedException {
+            int shards = in.u8() + 1;
+            int flags = in.u8();
+            ChangePosition from = ChangeCodec.position(in);
+            long to = ChangeCodec.number(in);
+            List<ChangeScan.Entry> entries = new ArrayList<>();
+            for (int left = MessageFields.atMost(ChangeScan.MAX_ROWS, in.count(1), "rows");
+                    left > 0;
+                    left--) {
+                entries.add(
+                        new ChangeScan.Entry(
+                                ChangeCodec.number(in),
+                                MessageFields.key(in),
+                                ChangeCodec.stamp(in),
+                                VersionCodec.decodeContext(in)));
+            }
+            return new ChangePage(
+                    id,
+                    epoch,
+                    shards,
+                    (flags & COMPLETE) != 0,
+                    new ChangeScan.Result(
+                            from, entries, to, (flags & AT_END) != 0, (flags & INDEXED) != 0));
+        }
+    }
+
+    /** A stamp for each key of the request. */
+    record Stamped(long id, Epoch epoch, List<Stamp> stamps) implements PeerReply {
+        static final int KIND = 0xD1;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.varint(stamps.size());
+            stamps.forEach(stamp -> ChangeCodec.put(out, stamp));
+        }
+
+        static Stamped decode(long id, Epoch epoch, Input in) throws MalformedException {
+            List<Stamp> stamps = new ArrayList<>();
+            for (int left = in.count(3 * Long.BYTES); left > 0; left--) {
+                stamps.add(ChangeCodec.stamp(in));
+            }
+            return new Stamped(id, epoch, stamps);
         }
     }
 }

@@ -52,6 +52,8 @@ public final class TombstoneCollector {
     private static final int PASSES_PER_GRACE = 4;
     private static final int PAGE = 256;
     private static final long ENTRY_BYTES = 64;
+    private static final long PAUSE_PER_RETAINED_NANOS = 100_000_000L;
+    private static final long MAX_PAUSE_NANOS = 3_600_000_000_000L;
 
     /** How many pages of its own tombstones a replica reads to find those of a proposal. */
     private static final int MAX_PAGES = 4;
@@ -69,6 +71,7 @@ public final class TombstoneCollector {
     private final Map<PartitionId, PurgeProof> proofs = new TreeMap<>();
     private final Map<NodeId, Long> noHintBefore = new TreeMap<>();
     private final NavigableSet<PartitionId> due = new TreeSet<>();
+    private final Map<PartitionId, Long> pausedUntilNanos = new TreeMap<>();
     private boolean collecting;
 
     /**
@@ -145,7 +148,9 @@ public final class TombstoneCollector {
         Long hints = noHintBefore(now);
         proofs.forEach((partition, proof) -> {
             boolean proven = proof.step(now, exchanges(partition), hints);
-            if (proven && shard.holders().now(partition).getFirst().equals(shard.self())) {
+            if (proven
+                    && pausedUntilNanos.getOrDefault(partition, now) - now <= 0
+                    && shard.holders().now(partition).getFirst().equals(shard.self())) {
                 due.add(partition);
             }
         });
@@ -212,6 +217,7 @@ public final class TombstoneCollector {
             }
             before = entry.key();
         }
+        postpone(partition, page.entries().stream().filter(this::isRetained).count());
         long wait = shard.budget().spend(page.entries().size() * ENTRY_BYTES);
         shard.environment().after(wait, () -> read(ripe, found -> propose(partition, found, then)));
     }
@@ -222,7 +228,24 @@ public final class TombstoneCollector {
         return proof != null
                 && shard.holders().areSettled()
                 && proof.covers(entry.commit())
+                && !isRetained(entry)
                 && age >= shard.settings().repair().tombstoneMinAgeMillis();
+    }
+
+    private boolean isRetained(TombstoneScan.Entry entry) {
+        long millis = entry.idle().isEmpty() ? shard.feedRetentionMillis(entry.key()) : 0;
+        return millis > 0 && shard.environment().wallMillis() - entry.storedAtMillis() < millis;
+    }
+
+    /** Tombstones that a feed retains would otherwise be scanned every few minutes, for days. */
+    private void postpone(PartitionId partition, long retained) {
+        if (retained > 0) {
+            long now = shard.environment().nanos();
+            long before = Math.max(0, pausedUntilNanos.getOrDefault(partition, now) - now);
+            pausedUntilNanos.put(
+                    partition,
+                    now + Math.min(MAX_PAUSE_NANOS, before + retained * PAUSE_PER_RETAINED_NANOS));
+        }
     }
 
     /** An entry of the tombstone scan, and the key before it. */

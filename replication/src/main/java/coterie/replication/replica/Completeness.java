@@ -67,7 +67,7 @@ public final class Completeness {
     }
 
     /** The same of all keys that a bucket has in a partition. */
-    boolean countsFor(PartitionId partition, String bucket, int n, int r) {
+    public boolean countsFor(PartitionId partition, String bucket, int n, int r) {
         if (!shard.knowsItsAge()) {
             return false;
         }

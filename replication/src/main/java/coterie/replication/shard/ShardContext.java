@@ -5,6 +5,7 @@ import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.message.PeerReply;
 import coterie.ring.Epoch;
+import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.StorageEngine;
 import coterie.storage.version.Value;
@@ -84,6 +85,12 @@ public final class ShardContext {
     public long readMillis() {
         long millis = node.clock().millis();
         return millis == Value.NO_TIME ? environment().wallMillis() : millis;
+    }
+
+    /** How long a tombstone of the key must stay for its bucket's feed, or 0 without a feed. */
+    public long feedRetentionMillis(Key key) {
+        long millis = rings.bucket(key.bucket()).changesMillis();
+        return millis == 0 ? 0 : millis + settings.repair().tombstoneMinAgeMillis();
     }
 
     public RecordMemoryUsage heldRecords() {

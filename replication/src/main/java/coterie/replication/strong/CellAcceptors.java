@@ -71,6 +71,9 @@ record CellAcceptors(long epoch, boolean isSettled, long wallMillis) {
             cells.replace(key, new RegisterCell(wallMillis, after).encoded());
         }
         cells.moveExpiry(key, expiryOf(before), expiryOf(after));
+        if (after != null && (before == null || !before.ballot().equals(after.ballot()))) {
+            cells.changed(key, () -> RegisterCell.stampOf(after.ballot()));
+        }
         return answer;
     }
 

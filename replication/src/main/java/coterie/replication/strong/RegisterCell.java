@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.register.Ballot;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.Receipts;
 import coterie.replication.register.Register;
@@ -9,6 +10,7 @@ import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.storage.Cell;
 import coterie.storage.Cells;
+import coterie.storage.Stamp;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
@@ -73,6 +75,17 @@ record RegisterCell(long storedMillis, Register register) {
     /** Of one that may be forgotten: whether it holds a receipt or a transaction's record. */
     boolean isAnswer() {
         return register.state().isPresent() || !register.state().receipts().equals(Receipts.NONE);
+    }
+
+    /** Of a tombstone: how much longer its bucket's feed needs it, or 0. */
+    long retainedMillis(ShardContext shard, Key key) {
+        long millis = register.ballot().equals(Ballot.NONE) ? 0 : shard.feedRetentionMillis(key);
+        return millis == 0 ? 0 : Math.max(0, millis - ageMillis(shard));
+    }
+
+    /** A ballot as the change index has it. Stamps are in the order of their ballots. */
+    static Stamp stampOf(Ballot ballot) {
+        return new Stamp(ballot.epoch(), ballot.round(), ballot.life());
     }
 
     long ageMillis(ShardContext shard) {

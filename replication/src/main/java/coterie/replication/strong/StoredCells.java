@@ -3,6 +3,7 @@ package coterie.replication.strong;
 import coterie.replication.register.PartitionState;
 import coterie.replication.register.Register;
 import coterie.storage.Cell;
+import coterie.storage.Stamp;
 import org.jspecify.annotations.Nullable;
 
 /** Decodes the cells of strong keys for readers outside a running node. */
@@ -22,5 +23,11 @@ public final class StoredCells {
         return cell != null && cell.isOf(partition) && partition.part() != PartitionState.Part.NONE
                 ? cell.register()
                 : null;
+    }
+
+    /** The stamp of a key's cell: the ballot of its state. */
+    public static Stamp stamp(Cell cell) {
+        RegisterCell stored = RegisterCell.of(cell);
+        return stored == null ? Stamp.NONE : RegisterCell.stampOf(stored.register().ballot());
     }
 }

@@ -135,7 +135,10 @@ final class StrongReplica {
         if (answer instanceof AcceptorReply.Holds(boolean isSo) && isSo) {
             RegisterCell tombstone = RegisterCell.of(ofKey);
             return Optional.of(
-                    new AcceptorReply.Holds(tombstone != null && tombstone.isOld(shard)));
+                    new AcceptorReply.Holds(
+                            tombstone != null
+                                    && tombstone.isOld(shard)
+                                    && tombstone.retainedMillis(shard, request.key()) == 0));
         }
         // A repair asks for outlines alone, and so starts no further repair.
         if (request.request() == AcceptorRequest.Read.READ

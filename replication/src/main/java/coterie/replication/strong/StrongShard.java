@@ -12,6 +12,7 @@ import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.RegisterRequest;
+import coterie.replication.register.PartitionState;
 import coterie.replication.request.ListOperation;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ExpiryLoop;
@@ -21,9 +22,11 @@ import coterie.replication.transaction.Transactions;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.Stamp;
 import java.util.List;
 import java.util.Set;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The entry point for one shard's strong keys. It creates their roles, and dispatches each request
@@ -107,6 +110,31 @@ public final class StrongShard {
                 request.timeoutNanos(),
                 listener,
                 left -> coordinator.request(request.within(left), listener));
+    }
+
+    /** Reads a key in a state whose ballot is at least the one of this stamp. */
+    public void readSettled(
+            Key key, Stamp stamp, long timeoutNanos, Consumer<StrongOutcome> listener) {
+        long deadline = shard.environment().nanos() + timeoutNanos;
+        Consumer<@Nullable Failure> read =
+                failure -> {
+                    long left = Math.max(1, deadline - shard.environment().nanos());
+                    if (failure == null) {
+                        request(new StrongRequest(key, null, null, left), listener);
+                    } else {
+                        listener.accept(failure);
+                    }
+                };
+        shard.awaitCopies(
+                timeoutNanos,
+                listener,
+                left -> new Settlement(shard, replica, proposers, key, stamp).start(left, read));
+    }
+
+    /** Whether this node knows all its votes in the partition. */
+    public boolean isWhole(PartitionId partition) {
+        PartitionState state = partitions.state(partition);
+        return state != null && state.whole() && StrongPlacement.mayTakePart(shard);
     }
 
     /** Coordinates a client's transaction. */

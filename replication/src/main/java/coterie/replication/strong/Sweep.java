@@ -40,6 +40,9 @@ final class Sweep {
     private static final int STEP_REGISTERS = 128;
     private static final long STEP_BYTES = 256L << 10;
 
+    /** Tombstones whose retention ends one after another cause at most this many sweeps in it. */
+    private static final int SWEEPS_PER_RETENTION = 8;
+
     private final ShardContext shard;
     private final RegisterRepair repair;
     private final PartitionId partition;
@@ -47,6 +50,7 @@ final class Sweep {
     private final boolean salvages;
     private LongConsumer nextPage = _ -> {};
     private boolean isClean = true;
+    private long dueMillis = Long.MAX_VALUE;
     private int unrepaired;
     private int tasks;
 
@@ -55,8 +59,9 @@ final class Sweep {
      *
      * @param isClean whether further sweeps have nothing to do until a register changes
      * @param unrepaired how many keys could not be repaired
+     * @param dueMillis when to sweep again for tombstones that a feed retains, by the wall clock
      */
-    record Result(boolean isClean, int unrepaired) {}
+    record Result(boolean isClean, int unrepaired, long dueMillis) {}
 
     /**
      * @param state at the shard's epoch: whole, or of a node that has no part
@@ -114,7 +119,14 @@ final class Sweep {
         Register register = cell.register();
         boolean isTombstone = register.state().mayBeForgotten();
         boolean isUnfinished = TransactionCleanup.isUnfinished(key, register.state());
-        isClean &= !isTombstone && !isUnfinished;
+        long retainedMillis = isTombstone ? cell.retainedMillis(shard, key) : 0;
+        boolean isPurgeable = isTombstone && retainedMillis == 0;
+        isClean &= !isPurgeable && !isUnfinished;
+        if (retainedMillis > 0) {
+            long pauseMillis =
+                    Math.max(retainedMillis, shard.feedRetentionMillis(key) / SWEEPS_PER_RETENTION);
+            dueMillis = Math.min(dueMillis, shard.environment().wallMillis() + pauseMillis);
+        }
         if (isUnfinished && cell.ageMillis(shard) >= TransactionCleanup.LEFT_MILLIS) {
             tasks++;
             long _ = shard.budget().spendOnWrite(0);
@@ -129,7 +141,7 @@ final class Sweep {
         } else {
             // The others are compared before they drop it, since a proof takes a round trip.
             ballots.put(key, register.ballot());
-            if (isTombstone && cell.isOld(shard)) {
+            if (isPurgeable && cell.isOld(shard)) {
                 tasks++;
                 // Each request with an id leaves an answer, and the budget would let them pile up.
                 if (!cell.isAnswer()) {
@@ -221,8 +233,8 @@ final class Sweep {
     /** What it found in an epoch that has ended says nothing of the present one. */
     private Result result() {
         return isCurrent()
-                ? new Result(isClean && unrepaired == 0, unrepaired)
-                : new Result(false, 0);
+                ? new Result(isClean && unrepaired == 0, unrepaired, dueMillis)
+                : new Result(false, 0, Long.MAX_VALUE);
     }
 
     /** Goes on once all that a page has started is over. */

@@ -39,6 +39,7 @@ final class SweepScheduler {
     private final Set<PartitionId> toSalvage = new TreeSet<>();
     private final Map<PartitionId, Integer> unrepaired = new TreeMap<>();
     private final Map<PartitionId, Integer> failures = new TreeMap<>();
+    private final Map<PartitionId, Long> dueMillis = new TreeMap<>();
     private final List<PartitionId> all;
     private boolean isPlanned;
     private boolean scrubs;
@@ -99,6 +100,12 @@ final class SweepScheduler {
     }
 
     void startRound() {
+        long nowMillis = shard.environment().wallMillis();
+        dueMillis.forEach((partition, millis) -> {
+            if (millis <= nowMillis) {
+                unclean.add(partition);
+            }
+        });
         List.copyOf(unclean).forEach(jobs::add);
     }
 
@@ -120,6 +127,7 @@ final class SweepScheduler {
         if (result == null) {
             return;
         }
+        dueMillis.put(partition, result.dueMillis());
         if (!result.isClean()) {
             unclean.add(partition);
         }

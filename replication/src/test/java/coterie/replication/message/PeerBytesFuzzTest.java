@@ -46,7 +46,8 @@ class PeerBytesFuzzTest {
                     new Command.Identify(ID),
                     new Command.SetDisk(N1, 7),
                     new Command.SetBucket("b", BucketProperties.DEFAULT),
-                    new Command.SetBucket("t", BucketProperties.DEFAULT.withTtl(60_000)),
+                    new Command.SetBucket(
+                            "t", BucketProperties.DEFAULT.withTtl(60_000).withFeed(3_600_000, 7)),
                     new Command.Begin(new RingChange.Join(N2), ADDRESS),
                     new Command.SetMember(N1, 2, "z"),
                     new Command.AddCredential(

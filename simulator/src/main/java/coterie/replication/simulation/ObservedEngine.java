@@ -7,9 +7,11 @@ import coterie.storage.CellListener;
 import coterie.storage.CellReader;
 import coterie.storage.CellUpdate;
 import coterie.storage.Change;
+import coterie.storage.ChangeListener;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.HintCount;
+import coterie.storage.IndexStep;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.Purge;
@@ -31,6 +33,7 @@ import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -254,6 +257,21 @@ final class ObservedEngine implements StorageEngine {
     @Override
     public boolean hasExpiries() {
         return engine.hasExpiries();
+    }
+
+    @Override
+    public void index(IndexStep step, CellListener<Boolean> listener) {
+        engine.index(step, listener);
+    }
+
+    @Override
+    public SortedSet<String> indexedBuckets() {
+        return engine.indexedBuckets();
+    }
+
+    @Override
+    public void listen(@Nullable ChangeListener listener) {
+        engine.listen(listener);
     }
 
     @Override

@@ -20,7 +20,7 @@ class ExpirySimulationTest {
     private static final int LONG_SEEDS = 60;
 
     /** Without the usual clients, whose tombstones would keep directories from being restored. */
-    private static Scenario scenario(long seed) {
+    static Scenario scenario(long seed) {
         Scenario all = Scenario.ofChanges(seed, seed % 2 == 0 ? 2 : 0, PlantedFault.NONE);
         return new Scenario(
                 seed,

@@ -55,6 +55,8 @@ final class TranscriptFormatter {
 
     String of(Message message) {
         return switch (message) {
+            case PeerRequest.OfFeed<?> _, PeerReply.ChangePage _, PeerReply.Stamped _ ->
+                    message.getClass().getSimpleName();
             case PeerRequest.Read read ->
                     "Read " + read.key() + (read.withHints() ? ", hints as well" : "");
             case PeerRequest.Replicate replicate ->

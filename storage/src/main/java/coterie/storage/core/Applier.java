@@ -11,6 +11,7 @@ import coterie.storage.FreeExpired;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
 import coterie.storage.Slot;
+import coterie.storage.Stamp;
 import coterie.storage.StoredRecord;
 import coterie.storage.Update;
 import coterie.storage.UpdateOutcome;
@@ -21,6 +22,8 @@ import coterie.storage.core.UpdateQueue.PendingCells;
 import coterie.storage.core.UpdateQueue.QueuedRepairChange;
 import coterie.storage.core.UpdateQueue.Work;
 import coterie.storage.table.BufferedCells;
+import coterie.storage.table.ChangeIndex;
+import coterie.storage.table.ChangeRows;
 import coterie.storage.table.ExpiryRows;
 import coterie.storage.table.SideTableSummary;
 import coterie.storage.table.SideTransaction;
@@ -28,7 +31,10 @@ import coterie.storage.table.StagedChange;
 import coterie.storage.version.DivergedException;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.List;
+import java.util.SortedSet;
+import java.util.TreeSet;
 import java.util.concurrent.atomic.LongAdder;
 import org.jspecify.annotations.Nullable;
 
@@ -48,6 +54,10 @@ final class Applier {
     private OverlayStack above = OverlayStack.NOTHING;
     private SideTableSummary ledger = SideTableSummary.EMPTY;
     private @Nullable SideTransaction side;
+    private @Nullable ChangeIndex index;
+
+    /** Spares all other buckets a look at the change index. Replaced, never modified. */
+    private volatile SortedSet<String> indexedBuckets;
 
     /** Of records that wait for the sync with their listeners, and not in the group. */
     private long besideBytes;
@@ -63,6 +73,9 @@ final class Applier {
         this.partitioner = partitioner;
         this.settings = settings;
         this.host = host;
+        try (ReadView view = tables.writing().renew()) {
+            this.indexedBuckets = new ChangeRows(view).buckets();
+        }
     }
 
     /**
@@ -84,6 +97,7 @@ final class Applier {
         above = beneath;
         ledger = committed;
         side = null;
+        index = null;
         besideBytes = 0;
         long fullAtBytes = group.bytes() + UpdateQueue.MAX_BATCH_BYTES;
         List<AppliedUpdate> applied = new ArrayList<>(taken.size());
@@ -98,6 +112,14 @@ final class Applier {
                                 pending.mayUseReserve() ? leave.forDeletes() : leave.forWrites();
                         apply(pending, hasRoom, snapshot, applied);
                     }
+                    case UpdateQueue.PendingIndexStep step ->
+                            applied.add(
+                                    apply(
+                                            step,
+                                            step.mayUseReserve()
+                                                    ? leave.forDeletes()
+                                                    : leave.forWrites(),
+                                            snapshot));
                     case PendingCells<?> cells -> {
                         boolean hasRoom =
                                 cells.mayUseReserve() ? leave.forDeletes() : leave.forWrites();
@@ -178,8 +200,46 @@ final class Applier {
                         partitioner,
                         pending.partition(),
                         new LayeredRows(above.under(group), snapshot),
-                        group::changing);
+                        group::changing,
+                        key -> indexOf(key, snapshot));
         return new AppliedUpdate.Answered<>(listener, pending.update().apply(cells));
+    }
+
+    private AppliedUpdate apply(
+            UpdateQueue.PendingIndexStep pending, boolean hasRoom, ReadView snapshot) {
+        if (!hasRoom) {
+            return new AppliedUpdate.Ended(
+                    pending.listener()::failed, new UpdateOutcome.Rejected(Cause.FULL));
+        }
+        if (!indexedBuckets.contains(pending.step().bucket())) {
+            SortedSet<String> more = new TreeSet<>(indexedBuckets);
+            more.add(pending.step().bucket());
+            indexedBuckets = more;
+        }
+        return new AppliedUpdate.Answered<>(
+                pending.listener(), index(snapshot).apply(pending.step()));
+    }
+
+    private @Nullable ChangeIndex indexOf(Key key, ReadView snapshot) {
+        return indexedBuckets.contains(key.bucket()) ? index(snapshot) : null;
+    }
+
+    private ChangeIndex index(ReadView snapshot) {
+        if (index == null) {
+            index =
+                    new ChangeIndex(
+                            new LayeredRows(above.under(group), snapshot),
+                            group::changing,
+                            partitioner,
+                            dots,
+                            dots.state().run());
+        }
+        return index;
+    }
+
+    /** See {@link coterie.storage.StorageEngine#indexedBuckets}. From any thread. */
+    SortedSet<String> indexedBuckets() {
+        return Collections.unmodifiableSortedSet(indexedBuckets);
     }
 
     /** Returns why nothing is to be changed, or null. */
@@ -267,6 +327,10 @@ final class Applier {
     private void remove(Key key, byte[] recordKey, RecordLookup held, ReadView snapshot) {
         group.list(KeyCodec.listingKeyOf(recordKey), false);
         group.put(key, recordKey, null, held);
+        ChangeIndex changes = indexOf(key, snapshot);
+        if (changes != null) {
+            changes.remove(key, false);
+        }
         moveExpiry(recordKey, held.siblings().nextExpiryMillis(), Value.NEVER);
         side(snapshot).unlist(recordKey);
     }
@@ -290,6 +354,10 @@ final class Applier {
             group.list(KeyCodec.listingKeyOf(recordKey), true);
         }
         group.put(key, recordKey, record, held);
+        ChangeIndex changes = indexOf(key, snapshot);
+        if (changes != null && !record.siblings().equals(held.siblings())) {
+            changes.move(key, false, Stamp.of(key, record.siblings()));
+        }
         moveExpiry(
                 recordKey,
                 held.siblings().nextExpiryMillis(),

@@ -1,8 +1,11 @@
 package coterie.storage.core;
 
+import coterie.ring.Partitioner;
+import coterie.storage.ChangeScan;
 import coterie.storage.Listing;
 import coterie.storage.Scan;
 import coterie.storage.TableScan;
+import coterie.storage.table.ChangeRows;
 import coterie.storage.table.SideReader;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -17,8 +20,18 @@ final class BackgroundReader {
     private final WriteBuffers layers;
     private final Writer writer;
     private final EngineRuntime host;
+    private final Partitioner partitioner;
+    private final DotSequence dots;
 
-    BackgroundReader(Tables tables, WriteBuffers layers, Writer writer, EngineRuntime host) {
+    BackgroundReader(
+            Tables tables,
+            WriteBuffers layers,
+            Writer writer,
+            EngineRuntime host,
+            Partitioner partitioner,
+            DotSequence dots) {
+        this.partitioner = partitioner;
+        this.dots = dots;
         this.tables = tables;
         this.layers = layers;
         this.writer = writer;
@@ -43,18 +56,42 @@ final class BackgroundReader {
         if (writer.hasEnded()) {
             return null;
         }
-        // Records show what reads show. The other tables show only what is synced.
-        OverlayStack above =
-                scan instanceof Scan || scan instanceof Listing
-                        ? layers.visible()
-                        : layers.synced();
-        try (ReadView view = tables.background().renew()) {
-            return new PageReader(above, view).read(scan, unreadable);
+        try {
+            return page(scan, unreadable);
         } catch (ClosedStoreException _) {
             host.log().log(System.Logger.Level.DEBUG, "closed while reading");
         } catch (RuntimeException e) {
             host.log().log(System.Logger.Level.ERROR, "a scan failed", e);
         }
         return null;
+    }
+
+    /** A key that moved during the walk could be missed at both of its positions. */
+    private ChangeScan.@Nullable Result changes(ChangeScan scan) {
+        long sequence = dots.state().sequence();
+        OverlayStack above = layers.synced();
+        try (ReadView view = tables.background().renew()) {
+            return new ChangeRows(new LayeredRows(above, view)).page(scan, partitioner, sequence);
+        }
+    }
+
+    @SuppressWarnings("unchecked") // a change scan declares that result
+    private <P> @Nullable P page(TableScan<P> scan, SideReader.Unreadable unreadable) {
+        ChangeScan.Result changes =
+                scan instanceof ChangeScan wanted ? layers.together(() -> changes(wanted)) : null;
+        if (scan instanceof ChangeScan wanted && (changes == null || wanted.filter().ofCells())) {
+            return (P) changes;
+        }
+        // Records show what reads show. The other tables show only what is synced.
+        OverlayStack above =
+                scan instanceof Scan || scan instanceof Listing
+                        ? layers.visible()
+                        : layers.synced();
+        try (ReadView view = tables.background().renew()) {
+            PageReader reader = new PageReader(above, view);
+            return changes == null
+                    ? reader.read(scan, unreadable)
+                    : (P) reader.withContexts(changes, partitioner);
+        }
     }
 }

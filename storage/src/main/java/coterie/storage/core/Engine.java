@@ -6,9 +6,11 @@ import coterie.ring.Partitioner;
 import coterie.storage.CellListener;
 import coterie.storage.CellReader;
 import coterie.storage.CellUpdate;
+import coterie.storage.ChangeListener;
 import coterie.storage.CommitStep;
 import coterie.storage.DiscardCorruptHint;
 import coterie.storage.HintCount;
+import coterie.storage.IndexStep;
 import coterie.storage.PendingRepair;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
@@ -118,7 +120,7 @@ public final class Engine implements StorageEngine {
                 new Writer(
                         queue, layers, applier, groups, drain, dots, trees, room, settings, host);
         inline = new InlineReader(tables, layers, partitioner, groups, applier, host.log());
-        reader = new BackgroundReader(tables, layers, writer, host);
+        reader = new BackgroundReader(tables, layers, writer, host, partitioner, dots);
     }
 
     /**
@@ -227,6 +229,21 @@ public final class Engine implements StorageEngine {
     @Override
     public boolean hasExpiries() {
         return groups.ledger().hasExpiries();
+    }
+
+    @Override
+    public void index(IndexStep step, CellListener<Boolean> listener) {
+        offer(new UpdateQueue.PendingIndexStep(step, listener));
+    }
+
+    @Override
+    public SortedSet<String> indexedBuckets() {
+        return applier.indexedBuckets();
+    }
+
+    @Override
+    public void listen(@Nullable ChangeListener listener) {
+        groups.listen(listener);
     }
 
     @Override

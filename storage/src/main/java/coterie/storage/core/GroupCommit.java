@@ -1,10 +1,16 @@
 package coterie.storage.core;
 
+import coterie.ring.Key;
+import coterie.storage.ChangeListener;
+import coterie.storage.codec.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.table.RowChanges;
+import coterie.storage.table.ShardTable;
 import coterie.storage.table.SideTableSummary;
 import java.io.IOException;
 import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,6 +28,7 @@ final class GroupCommit {
     private final ShardTrees trees;
     private final EngineRuntime host;
     private volatile SideTableSummary ledger;
+    private volatile @Nullable ChangeListener listener;
     private @Nullable Draft draft;
 
     GroupCommit(
@@ -90,7 +97,34 @@ final class GroupCommit {
         if (changes != null) {
             changes.durable().forEach(host::post);
         }
+        ChangeListener present = listener;
+        if (present != null) {
+            announce(group, present);
+        }
         return bytes;
+    }
+
+    /** Whoever reads after setting the listener either finds a change or is told of it. */
+    void listen(@Nullable ChangeListener next) {
+        listener = next;
+    }
+
+    private void announce(WriteBatch group, ChangeListener to) {
+        List<Key> records = group.entries().stream().map(WriteBatch.Entry::key).toList();
+        List<Key> cells = new ArrayList<>();
+        for (byte[] row : group.rows(ShardTable.CELLS).keySet()) {
+            try {
+                if (row.length > Short.BYTES) {
+                    cells.add(ReadView.keyOf(row));
+                }
+            } catch (MalformedException impossible) {
+                throw new IllegalStateException(impossible);
+            }
+        }
+        host.post(() -> {
+            records.forEach(key -> to.changed(key, false));
+            cells.forEach(key -> to.changed(key, true));
+        });
     }
 
     private void sum(@Nullable RowChanges changes) {

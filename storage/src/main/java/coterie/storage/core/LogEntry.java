@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * u16  bytes of the state, and the state
  * to the end, for each row:
  *   u8   its table: 0 records, 1 listing, 2 hints, 3 hint-order, 4 tombstones, 5 owed, 8 cells,
- *        9 cell-listing, 10 expiries
+ *        9 cell-listing, 10 expiries, 11 changes
  *   u16  bytes of the key, and the key
  *   u32  bytes of the value, and the value; all bits set where the row is removed
  * </pre>

@@ -119,6 +119,7 @@ final class Memtable implements Overlay {
             add(ShardTable.CELLS);
             add(ShardTable.EXPIRIES, isRemoved -> isRemoved);
             add(ShardTable.CELL_LISTING);
+            add(ShardTable.CHANGES);
             add(ShardTable.OWED);
             add(ShardTable.HINT_ORDER, isRemoved -> !isRemoved);
             add(ShardTable.HINTS);

@@ -3,9 +3,11 @@ package coterie.storage.core;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
 import coterie.storage.Cell;
 import coterie.storage.CellListing;
 import coterie.storage.CellScan;
+import coterie.storage.ChangeScan;
 import coterie.storage.ExpiryScan;
 import coterie.storage.Hint;
 import coterie.storage.HintLookup;
@@ -15,17 +17,20 @@ import coterie.storage.Page;
 import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.Slot;
+import coterie.storage.StampScan;
 import coterie.storage.TableScan;
 import coterie.storage.TombstoneScan;
 import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.table.CellRows;
+import coterie.storage.table.ChangeRows;
 import coterie.storage.table.ExpiryRows;
 import coterie.storage.table.RowKeys;
 import coterie.storage.table.Rows;
 import coterie.storage.table.ShardTable;
 import coterie.storage.table.SideReader;
+import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,6 +50,9 @@ final class PageReader {
     private static final long MIN_LISTED_BYTES = 16L << 10;
 
     private static final long MAX_LISTED_BYTES = 1_000 * MIN_LISTED_BYTES;
+
+    /** Keeps a page of changes within the smallest frame between nodes. */
+    private static final int MAX_CONTEXT_DOTS = 16_384;
 
     private final OverlayStack above;
     private final ReadView view;
@@ -127,7 +135,37 @@ final class PageReader {
                     case ExpiryScan scan -> expiries(scan);
                     case CellScan scan -> cells(scan);
                     case CellListing listing -> listedCells(listing);
+                    case StampScan scan -> new ChangeRows(rows).stamps(scan);
+                    case ChangeScan _ ->
+                            throw new IllegalArgumentException("a change scan needs two views");
                 };
+    }
+
+    /** Adds the records' contexts to a page of changes, and shortens it if they are large. */
+    ChangeScan.Result withContexts(ChangeScan.Result page, Partitioner partitioner) {
+        List<ChangeScan.Entry> entries = new ArrayList<>();
+        long bytes = 0;
+        int dots = 0;
+        for (ChangeScan.Entry entry : page.entries()) {
+            if (bytes >= MAX_LISTED_BYTES || dots >= MAX_CONTEXT_DOTS) {
+                return new ChangeScan.Result(
+                        page.from(),
+                        entries,
+                        entries.getLast().position(),
+                        false,
+                        page.isIndexed());
+            }
+            byte[] recordKey = KeyCodec.recordKey(partitioner.of(entry.key()), entry.key());
+            RecordLookup applied = above.get(recordKey);
+            Siblings held = (applied != null ? applied : view.record(recordKey)).siblings();
+            bytes += held.sizeBytes();
+            dots += held.context().size();
+            entries.add(
+                    new ChangeScan.Entry(
+                            entry.position(), entry.key(), entry.stamp(), held.context()));
+        }
+        return new ChangeScan.Result(
+                page.from(), entries, page.to(), page.isAtEnd(), page.isIndexed());
     }
 
     Page<Scan.Entry, Key> records(Scan scan) {

@@ -4,6 +4,7 @@ import coterie.ring.PartitionId;
 import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
 import coterie.storage.CommitStep;
+import coterie.storage.IndexStep;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.merkle.Rehash;
@@ -92,6 +93,24 @@ final class UpdateQueue {
         @Override
         public boolean mayUseReserve() {
             return update.mayUseReserve();
+        }
+
+        @Override
+        public Stream<AppliedUpdate> ended(UpdateOutcome outcome) {
+            return Stream.of(new AppliedUpdate.Ended(listener::failed, outcome));
+        }
+    }
+
+    /** One queued step of building or removing a change index. */
+    record PendingIndexStep(IndexStep step, CellListener<Boolean> listener) implements Work {
+        @Override
+        public long bytes() {
+            return OVERHEAD_BYTES * IndexStep.MAX_ROWS;
+        }
+
+        @Override
+        public boolean mayUseReserve() {
+            return step.feedId() == 0;
         }
 
         @Override

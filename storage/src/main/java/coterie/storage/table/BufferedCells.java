@@ -5,9 +5,12 @@ import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Cell;
 import coterie.storage.Cells;
+import coterie.storage.Stamp;
 import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.KeyCodec;
+import java.util.function.Function;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The implementation of {@link Cells} that buffers an update's changes to one partition. Only the
@@ -19,17 +22,21 @@ public final class BufferedCells implements Cells {
     private final PartitionId partition;
     private final Rows rows;
     private final Supplier<RowChanges> changes;
+    private final Function<Key, @Nullable ChangeIndex> indexes;
 
     /**
      * @param rows as they are with all changes that were made before
      * @param changes where changes go, and at once show in the rows; not asked for without need,
      *     since what is not changed needs no sync
+     * @param indexes the change index, or null if the key's bucket has none
      */
     public BufferedCells(
             Partitioner partitioner,
             PartitionId partition,
             Rows rows,
-            Supplier<RowChanges> changes) {
+            Supplier<RowChanges> changes,
+            Function<Key, @Nullable ChangeIndex> indexes) {
+        this.indexes = indexes;
         this.partitioner = partitioner;
         this.partition = partition;
         this.rows = rows;
@@ -76,6 +83,18 @@ public final class BufferedCells implements Cells {
         if (rows.get(ShardTable.CELLS, rowKey) != null) {
             changes.get().remove(ShardTable.CELLS, rowKey);
             list(key, false);
+            ChangeIndex index = indexes.apply(key);
+            if (index != null) {
+                index.remove(key, true);
+            }
+        }
+    }
+
+    @Override
+    public void changed(Key key, Supplier<Stamp> stamp) {
+        ChangeIndex index = indexes.apply(key);
+        if (index != null) {
+            index.move(key, true, stamp.get());
         }
     }
 

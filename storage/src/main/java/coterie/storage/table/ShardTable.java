@@ -28,11 +28,13 @@ public enum ShardTable {
     /** The keys of listed cells by (partition, bucket, key). */
     CELL_LISTING(9, "cell-listing"),
     /** The records and cells that have a value to free, by (kind, expiry time, record key). */
-    EXPIRIES(10, "expiries");
+    EXPIRIES(10, "expiries"),
+    /** The keys of buckets with a feed, in the order of their last change. */
+    CHANGES(11, "changes");
 
     /** Those that hold what a shard keeps beside its records. */
     public static final List<ShardTable> BESIDE =
-            List.of(HINTS, HINT_ORDER, TOMBSTONES, OWED, CELLS, CELL_LISTING, EXPIRIES);
+            List.of(HINTS, HINT_ORDER, TOMBSTONES, OWED, CELLS, CELL_LISTING, EXPIRIES, CHANGES);
 
     private final int number;
     private final String tableName;

@@ -96,11 +96,11 @@ public final class SideReader {
     }
 
     /**
-     * The greatest number that any row bears: of a hint's order, or of a commit. For a shard whose
-     * own count is lost, which must not give one of them again.
+     * The greatest number that any row bears: of a hint's order, a change or a commit. For a shard
+     * whose own count is lost, which must not give one of them again.
      */
     public static long greatestNumber(Rows rows) {
-        long[] greatest = {0};
+        long[] greatest = {new ChangeRows(rows).greatestPosition()};
         rows.walk(
                 ShardTable.HINT_ORDER,
                 ANY,

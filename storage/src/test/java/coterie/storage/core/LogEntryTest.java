@@ -112,7 +112,7 @@ final class LogEntryTest {
                 assertThatThrownBy(() -> rows(cut)).isInstanceOf(MalformedException.class);
             }
         }
-        for (int unknown : new int[] {6, 7, 11, 255}) {
+        for (int unknown : new int[] {6, 7, 12, 255}) {
             assertThatThrownBy(() -> rows(FORMAT_1 + row(unknown, "key", "00")))
                     .isInstanceOf(MalformedException.class);
         }

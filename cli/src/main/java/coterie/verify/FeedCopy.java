@@ -1,0 +1,57 @@
+package coterie.verify;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.client.ChangeOptions;
+import coterie.client.ChangePage;
+import coterie.client.Versioned;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/** A copy of the keys with a prefix, built from a change feed alone. Not thread-safe. */
+final class FeedCopy {
+    private final BiFunction<String, ChangeOptions, ChangePage<byte[]>> feed;
+    private final Function<String, Versioned<byte[]>> bucket;
+    private final ChangeOptions options;
+    private final Map<String, String> versions = new TreeMap<>();
+    private String cursor = ChangePage.START;
+
+    FeedCopy(
+            BiFunction<String, ChangeOptions, ChangePage<byte[]>> feed,
+            Function<String, Versioned<byte[]>> bucket,
+            String prefix) {
+        this.feed = feed;
+        this.bucket = bucket;
+        this.options = ChangeOptions.DEFAULT.prefix(prefix);
+    }
+
+    /** Applies one page. */
+    void advance() {
+        ChangePage<byte[]> page = feed.apply(cursor, options);
+        page.events().forEach(event -> versions.put(event.key(), versionOf(event)));
+        cursor = page.cursor();
+    }
+
+    private static String versionOf(Versioned<byte[]> state) {
+        return state.value()
+                .map(value -> state.version() + " " + new String(value, UTF_8))
+                .orElse("");
+    }
+
+    /** How the copy differs from the bucket after one more page, or null. */
+    @Nullable String difference(String key) {
+        String copied = versions.getOrDefault(key, "");
+        String stored = versionOf(bucket.apply(key));
+        if (copied.equals(stored)) {
+            return null;
+        }
+        advance();
+        copied = versions.getOrDefault(key, "");
+        return copied.equals(stored)
+                ? null
+                : key + " is '" + stored + "', but '" + copied + "' in the feed";
+    }
+}

@@ -1,0 +1,64 @@
+package coterie.client;
+
+import java.time.Duration;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Selects the events of a change feed. Options are immutable. A cursor is valid only with the
+ * prefix and the part that it was made with.
+ */
+public final class ChangeOptions {
+    /** All keys, up to 1,000 events, and no waiting. */
+    public static final ChangeOptions DEFAULT = new ChangeOptions(Map.of(), Duration.ZERO);
+
+    private final Map<String, String> parameters;
+    private final Duration wait;
+
+    private ChangeOptions(Map<String, String> parameters, Duration wait) {
+        this.parameters = parameters;
+        this.wait = wait;
+    }
+
+    /** Selects the keys with this prefix. */
+    public ChangeOptions prefix(String prefix) {
+        return with("prefix", Request.escape(DocumentCodec.key(prefix)));
+    }
+
+    /** Selects one of several disjoint parts of the keys, counted from 1. */
+    public ChangeOptions part(int part, int parts) {
+        return with("part", part + "/" + parts);
+    }
+
+    /** Sets the maximum number of events of a page, from 1 to 1,000. */
+    public ChangeOptions limit(int events) {
+        return with("limit", Integer.toString(events));
+    }
+
+    /** Sets how long to wait for a first event, up to 50 s. */
+    public ChangeOptions waiting(Duration time) {
+        if (time.isNegative() || time.compareTo(Duration.ofSeconds(50)) > 0) {
+            throw new IllegalArgumentException(
+                    "the wait is " + time + ", but must be from 0 to 50 s");
+        }
+        return new ChangeOptions(parameters, time);
+    }
+
+    private ChangeOptions with(String name, String value) {
+        Map<String, String> more = new TreeMap<>(parameters);
+        more.put(name, value);
+        return new ChangeOptions(more, wait);
+    }
+
+    Duration waitTime() {
+        return wait;
+    }
+
+    /** The parameters, each after an ampersand. */
+    String query() {
+        StringBuilder query = new StringBuilder("&wait=" + wait.toMillis() + "ms");
+        parameters.forEach(
+                (name, value) -> query.append('&').append(name).append('=').append(value));
+        return query.toString();
+    }
+}

@@ -1,0 +1,196 @@
+package coterie.http.keys;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
+import coterie.http.edge.RequestFilter;
+import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.RequestTarget;
+import coterie.http.edge.StreamedResponse;
+import coterie.replication.api.Failure;
+import coterie.replication.api.FeedCursor;
+import coterie.replication.api.FeedOutcome;
+import coterie.replication.api.FeedRequest;
+import coterie.storage.ChangeFilter;
+import coterie.telemetry.Meters;
+import io.micrometer.core.instrument.Counter;
+import io.vertx.core.http.HttpHeaders;
+import java.io.ByteArrayOutputStream;
+import java.util.Locale;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Handles {@code /v1/changes/{bucket}}: a change feed, as pages or as Server-Sent Events. */
+public final class ChangesRoute {
+    private static final String STREAM_TYPE = "text/event-stream";
+
+    /** An idle stream repeats its cursor after this time, which keeps proxies from closing it. */
+    private static final long STREAM_WAIT_NANOS = 10_000_000_000L;
+
+    private final Watches watches;
+    private final RequestFilter filter;
+    private final Counter events;
+    private final Counter expired;
+
+    public ChangesRoute(Watches watches, RequestFilter filter, Meters meters) {
+        this.watches = watches;
+        this.filter = filter;
+        this.events =
+                meters.counter("coterie.feed.events", "Events sent to consumers of change feeds");
+        this.expired =
+                meters.counter(
+                        "coterie.feed.expired.cursors",
+                        "Requests rejected with 410 cursor-expired");
+    }
+
+    public void get(HttpExchange exchange, RequestTarget target) {
+        FeedRequest request =
+                ChangesQuery.parse(
+                        exchange.headers(),
+                        target,
+                        watches.cluster().ring().partitioner().partitions());
+        String accept = HeaderValues.listed(exchange, HttpHeaders.ACCEPT);
+        boolean isStream = accept != null && accept.toLowerCase(Locale.ROOT).contains(STREAM_TYPE);
+        Subscription subscription = new Subscription(exchange, target, isStream);
+        if (isStream || request.waitNanos() > 0) {
+            watches.admit(exchange, () -> subscription.cancel.run());
+        }
+        // A stream's first page does not wait, so that the client gets the status at once.
+        subscription.fetch(isStream ? request.waiting(0) : request);
+    }
+
+    private Problem problem(FeedOutcome.Rejection rejection, String bucket) {
+        if (rejection == FeedOutcome.Rejection.NO_FEED) {
+            return Problem.of(
+                    ProblemCode.CONFLICT,
+                    "the bucket '"
+                            + bucket
+                            + "' has no change feed: set its property changes, for example to 7d");
+        }
+        expired.increment();
+        String cause =
+                rejection == FeedOutcome.Rejection.TOO_OLD
+                        ? "the consumer last caught up longer ago than the bucket's property changes allows"
+                        : "the bucket's property changes was altered, or the cluster was restored";
+        return Problem.of(
+                ProblemCode.CURSOR_EXPIRED, cause + "; discard the copy, and use since=start");
+    }
+
+    private static String cursor(FeedOutcome.Events page, ChangeFilter keys) {
+        String text = page.cursor().encode(keys);
+        if (text.length() > FeedCursor.MAX_LENGTH) {
+            throw RequestRejectedException.badRequest(
+                    "a cursor over "
+                            + page.cursor().positions().size()
+                            + " shards has "
+                            + text.length()
+                            + " characters, but the limit is "
+                            + FeedCursor.MAX_LENGTH
+                            + "; read the feed in more parts, such as part=1/16 to part=16/16");
+        }
+        return text;
+    }
+
+    private static byte[] body(FeedOutcome.Events page, String cursor, boolean isStream) {
+        ByteArrayOutputStream out = new ByteArrayOutputStream();
+        Consumer<String> text = part -> out.writeBytes(part.getBytes(UTF_8));
+        String end = "\"cursor\":\"" + cursor + "\",\"caughtUp\":" + page.isCaughtUp() + "}";
+        text.accept(isStream ? "" : "{\"events\":[");
+        for (int i = 0; i < page.events().size(); i++) {
+            text.accept(isStream ? "event: change\ndata: " : i == 0 ? "" : ",");
+            out.writeBytes(ObjectDocument.toJson(page.events().get(i)));
+            text.accept(isStream ? "\n\n" : "");
+        }
+        text.accept(
+                isStream
+                        ? "event: cursor\nid: " + cursor + "\ndata: {" + end + "\n\n"
+                        : "]," + end);
+        return out.toByteArray();
+    }
+
+    /** One request, with one page in memory at a time. Confined to the exchange's loop. */
+    private final class Subscription {
+        private final HttpExchange exchange;
+        private final RequestTarget target;
+        private final @Nullable StreamedResponse stream;
+        private Runnable cancel = () -> {};
+        private @Nullable FeedRequest next;
+        private boolean hasBegun;
+
+        Subscription(HttpExchange exchange, RequestTarget target, boolean isStream) {
+            this.exchange = exchange;
+            this.target = target;
+            this.stream =
+                    isStream ? new StreamedResponse(exchange, STREAM_TYPE, this::proceed) : null;
+        }
+
+        void fetch(FeedRequest request) {
+            watches.admission()
+                    .enter(
+                            exchange,
+                            request.timeoutNanos() + request.waitNanos(),
+                            null,
+                            _ ->
+                                    cancel =
+                                            watches.feeds()
+                                                    .changes(
+                                                            request,
+                                                            outcome ->
+                                                                    exchange.onLoop(() ->
+                                                                            fetched(
+                                                                                    request,
+                                                                                    outcome))));
+        }
+
+        private void fetched(FeedRequest request, FeedOutcome outcome) {
+            if (exchange.isOver()) {
+                exchange.abandon();
+                return;
+            }
+            switch (outcome) {
+                case FeedOutcome.Events page ->
+                        filter.serveIfAllowed(exchange, target, (_, _) -> send(request, page));
+                case FeedOutcome.Rejection rejection ->
+                        fail(problem(rejection, request.filter().bucket()));
+                case Failure failure -> fail(FailureMapper.problem(failure, false));
+            }
+        }
+
+        private void send(FeedRequest request, FeedOutcome.Events page) {
+            byte[] body = body(page, cursor(page, request.filter()), stream != null);
+            events.increment(page.events().size());
+            if (stream == null) {
+                exchange.end(200, HttpExchange.JSON_TYPE, body);
+                return;
+            }
+            if (!hasBegun) {
+                hasBegun = true;
+                exchange.header("X-Accel-Buffering", "no");
+            }
+            stream.write(body);
+            next = request.after(page.cursor(), STREAM_WAIT_NANOS);
+            proceed();
+        }
+
+        private void proceed() {
+            FeedRequest request = next;
+            if (request != null && stream != null && !stream.isFull()) {
+                next = null;
+                fetch(request);
+            }
+        }
+
+        private void fail(Problem problem) {
+            if (stream != null && hasBegun) {
+                stream.end(
+                        ("event: problem\ndata: " + new String(problem.toJson(), UTF_8) + "\n\n")
+                                .getBytes(UTF_8));
+            } else {
+                exchange.problem(problem);
+            }
+        }
+    }
+}

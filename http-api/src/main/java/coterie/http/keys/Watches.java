@@ -1,0 +1,162 @@
+package coterie.http.keys;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.http.edge.AdmissionControl;
+import coterie.http.edge.Expiry;
+import coterie.http.edge.HeaderValues;
+import coterie.http.edge.HttpExchange;
+import coterie.http.edge.Problem;
+import coterie.http.edge.ReadinessGate;
+import coterie.replication.api.ChangeFeeds;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.Key;
+import coterie.text.Quantities;
+import java.time.Duration;
+import java.util.Map;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+
+/** What the requests that wait for a change have in common, and the watch of one key. */
+public record Watches(
+        ChangeFeeds feeds, ClusterView cluster, AdmissionControl admission, ReadinessGate gate) {
+    static final String WAIT = "wait";
+
+    /** Shorter than the idle timeout of most proxies. */
+    private static final Duration MAX_WAIT = Duration.ofSeconds(50);
+
+    /** The parameter {@code wait}, or 0. */
+    static long waitNanos(Map<String, byte[]> parameters) {
+        byte[] given = parameters.get(WAIT);
+        if (given == null) {
+            return 0;
+        }
+        String text = new String(given, UTF_8);
+        Duration wait;
+        try {
+            wait = Quantities.time(text);
+        } catch (IllegalArgumentException _) {
+            wait = null;
+        }
+        if (wait == null || wait.compareTo(MAX_WAIT) > 0) {
+            throw HeaderValues.oneOf("query parameter wait", text, "a duration from 0s to 50s");
+        }
+        return wait.toNanos();
+    }
+
+    /** Counts the request as a watcher, and ends it when the node stops. */
+    void admit(HttpExchange exchange, Runnable cleanUp) {
+        Runnable[] forget = {() -> {}};
+        exchange.becomeWatcher(() -> {
+            forget[0].run();
+            cleanUp.run();
+        });
+        forget[0] =
+                gate.whenClosed(() ->
+                        exchange.onLoop(() ->
+                                exchange.problem(
+                                        Problem.notReady(
+                                                "the node is stopping and cannot wait; use another node"))));
+    }
+
+    /**
+     * Reads a key after each change, until the result is new to the client or the wait ends.
+     *
+     * @param read takes the timeout, and calls its listener on any thread
+     * @param respond called on the exchange's loop
+     */
+    <T> void watch(
+            HttpExchange exchange,
+            Key key,
+            boolean isStrong,
+            long waitNanos,
+            BiConsumer<Long, Consumer<T>> read,
+            Predicate<T> isKnown,
+            Consumer<T> respond) {
+        Expiry.requireUpgrade(cluster, WAIT);
+        Watch<T> watch = new Watch<>(this, exchange, read, isKnown, respond);
+        admit(exchange, watch::stop);
+        exchange.report().watches();
+        watch.start(key, isStrong, waitNanos);
+    }
+
+    /** Confined to the exchange's loop. */
+    private static final class Watch<T> {
+        private final Watches watches;
+        private final HttpExchange exchange;
+        private final long timeoutNanos;
+        private final BiConsumer<Long, Consumer<T>> read;
+        private final Predicate<T> isKnown;
+        private final Consumer<T> respond;
+        private Runnable cancel = () -> {};
+        private boolean isReading;
+        private boolean isOutdated;
+        private boolean isLate;
+
+        Watch(
+                Watches watches,
+                HttpExchange exchange,
+                BiConsumer<Long, Consumer<T>> read,
+                Predicate<T> isKnown,
+                Consumer<T> respond) {
+            this.watches = watches;
+            this.exchange = exchange;
+            this.timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
+            this.read = read;
+            this.isKnown = isKnown;
+            this.respond = respond;
+        }
+
+        void start(Key key, boolean isStrong, long waitNanos) {
+            Runnable atReplicas =
+                    watches.feeds.watch(
+                            key, isStrong, waitNanos, () -> exchange.onLoop(this::readAgain));
+            long timer =
+                    exchange.context()
+                            .setTimer(
+                                    Math.max(1, waitNanos / 1_000_000),
+                                    _ ->
+                                            exchange.attempt(() -> {
+                                                isLate = true;
+                                                readAgain();
+                                            }));
+            cancel =
+                    () -> {
+                        atReplicas.run();
+                        exchange.context().owner().cancelTimer(timer);
+                    };
+            readAgain();
+        }
+
+        void stop() {
+            cancel.run();
+        }
+
+        private void readAgain() {
+            isOutdated = isReading;
+            if (!isReading) {
+                isReading = true;
+                boolean isLast = isLate;
+                // One change can wake thousands of watchers, which can afford to queue.
+                watches.admission.enter(
+                        exchange,
+                        timeoutNanos + MAX_WAIT.toNanos(),
+                        null,
+                        _ ->
+                                read.accept(
+                                        timeoutNanos,
+                                        result -> exchange.onLoop(() -> take(result, isLast))));
+            }
+        }
+
+        private void take(T result, boolean isLast) {
+            isReading = false;
+            if (isLast || !isKnown.test(result)) {
+                respond.accept(result);
+            } else if (isOutdated) {
+                readAgain();
+            }
+        }
+    }
+}

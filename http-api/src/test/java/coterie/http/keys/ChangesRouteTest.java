@@ -1,0 +1,211 @@
+package coterie.http.keys;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.http.ApiServer;
+import coterie.http.FakeStrongKeys;
+import coterie.http.RawClient;
+import coterie.replication.agreed.Command;
+import coterie.replication.agreed.Credential;
+import coterie.replication.agreed.Grant;
+import coterie.replication.agreed.LeaseMetadata;
+import coterie.replication.api.FeedCursor;
+import coterie.replication.api.FeedOutcome;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.register.Version;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.ChangePosition;
+import coterie.storage.version.Content;
+import java.io.UncheckedIOException;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.concurrent.BlockingQueue;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Change feeds and watches over a fake store. */
+class ChangesRouteTest {
+    private static final String FEED = "/v1/changes/b";
+    private static final String STREAM =
+            "GET " + FEED + " HTTP/1.1\r\nHost: localhost\r\nAccept: text/event-stream\r\n\r\n";
+
+    @AutoClose private final ApiServer api = new ApiServer(3, new FakeStrongKeys());
+
+    private void upgrade() {
+        api.store.agree(new Command.SetLease(LeaseMetadata.DEFAULT.heldNanos(), Epoch.FIRST));
+    }
+
+    private static void assertProblem(RawClient.Response response, int status, String... words) {
+        assertThat(response.status()).as(response.text()).isEqualTo(status);
+        assertThat(response.text()).contains(words);
+    }
+
+    private static FeedOutcome page(int valueBytes, int shards) {
+        FeedCursor cursor = new FeedCursor(1, 2, new TreeMap<>(), new TreeMap<>());
+        for (int i = 0; i < shards; i++) {
+            NodeId member = new NodeId("n" + i / 8);
+            cursor.shardCounts().put(member, 8);
+            cursor.positions()
+                    .put(new FeedCursor.ShardId(member, i % 8), new ChangePosition(i, 1_000_000));
+        }
+        StrongOutcome.Found found =
+                new StrongOutcome.Found(
+                        new Version(1, 1), new Content("a/b", new byte[valueBytes]));
+        return new FeedOutcome.Events(
+                List.of(new FeedOutcome.Event(Key.of("b", new byte[] {'k'}), null, found)),
+                cursor,
+                true);
+    }
+
+    private RawClient send(String request) {
+        return new RawClient(api.port()).send(request);
+    }
+
+    private static <T> T next(BlockingQueue<T> queue) throws InterruptedException {
+        return Objects.requireNonNull(queue.poll(20, TimeUnit.SECONDS));
+    }
+
+    @Test
+    void badInputNamesTheValueAndItsRange() {
+        assertProblem(api.put("/v1/buckets/b", "{\"changes\":\"7d\"}"), 503, "upgrade.hold");
+        assertProblem(api.request("GET", "/v1/kv/b/k?wait=1s"), 503, "upgrade.hold");
+        upgrade();
+        for (String changes : List.of("\"59m\"", "\"91d\"", "7", "true")) {
+            assertProblem(
+                    api.put("/v1/buckets/b", "{\"changes\":" + changes + "}"), 400, "1h to 90d");
+        }
+        assertThat(
+                        api.put("/v1/buckets/b", "{\"changes\":\"24h\"}")
+                                .json()
+                                .path("changes")
+                                .asText())
+                .isEqualTo("1d");
+        Map.of(
+                        "limit=0",
+                        "1 to 1000",
+                        "limit=1001",
+                        "1 to 1000",
+                        "wait=51s",
+                        "0s to 50s",
+                        "wait=5",
+                        "0s to 50s",
+                        "part=0/2",
+                        "1 to 8",
+                        "part=3/2",
+                        "1 to 8",
+                        "part=1/9",
+                        "1 to 8",
+                        "strong=1",
+                        "true or false",
+                        "since=x",
+                        "corrupt")
+                .forEach((query, words) ->
+                        assertProblem(api.request("GET", FEED + "?" + query), 400, words));
+        assertProblem(api.request("GET", FEED, "Coterie-R: 1"), 400, "majority");
+        assertProblem(api.request("GET", "/v1/kv/b/k?wait=1s&replica=n1"), 400, "replica");
+        assertProblem(api.request("GET", FEED), 409, "no change feed");
+        api.feeds.outcome = FeedOutcome.Rejection.TOO_OLD;
+        assertProblem(api.request("GET", FEED), 410, "cursor-expired", "since=start");
+        api.feeds.outcome = page(1, 2_000);
+        assertProblem(api.request("GET", FEED), 400, "2000 shards", "part=1/16");
+        api.feeds.outcome = page(1, 70);
+        String cursor = api.request("GET", FEED).json().path("cursor").asText();
+        assertThat(api.request("GET", FEED + "?since=x", "Last-Event-ID: " + cursor).status())
+                .isEqualTo(200);
+        assertProblem(api.request("GET", FEED + "?prefix=a&since=" + cursor), 400, "prefix");
+    }
+
+    @Test
+    void aStreamSendsEventsBeforeTheirCursorAndEndsWithAProblem() throws InterruptedException {
+        api.feeds.outcome = null;
+        try (RawClient client = send(STREAM)) {
+            next(api.feeds.pages).accept(page(1, 1));
+            next(api.feeds.pages).accept(FeedOutcome.Rejection.OTHER_FEED);
+            assertThat(client.receive().text().split("\n\n", -1))
+                    .satisfiesExactly(
+                            change -> assertThat(change).matches("event: change\ndata: \\{.*}"),
+                            cursor ->
+                                    assertThat(cursor)
+                                            .matches("event: cursor\nid: \\S+\ndata: \\{.*}"),
+                            problem -> assertThat(problem).matches("event: problem\ndata: .*410.*"),
+                            rest -> assertThat(rest).isEmpty());
+        }
+    }
+
+    @Test
+    void aStreamIsBrokenOffOnceItsCallerLosesAccess() throws InterruptedException {
+        api.feeds.outcome = null;
+        try (RawClient client = send(STREAM)) {
+            next(api.feeds.pages).accept(page(1, 1));
+            Consumer<FeedOutcome> second = next(api.feeds.pages);
+            api.store.agree(
+                    new Command.AddCredential(
+                            new Credential("a", "h", List.of(Grant.parse("admin")))));
+            second.accept(page(1, 1));
+            assertThatThrownBy(client::receive)
+                    .isInstanceOf(UncheckedIOException.class)
+                    .hasMessageContaining("ended");
+        }
+    }
+
+    @Test
+    void aConsumerThatStopsReadingGetsNoFurtherPageAndIsReleasedWhenItGoes()
+            throws InterruptedException {
+        api.feeds.outcome = null;
+        RawClient client = send(STREAM);
+        next(api.feeds.pages).accept(page(24 << 20, 1));
+        assertThat(api.feeds.pages.poll(500, TimeUnit.MILLISECONDS)).isNull();
+        client.reset();
+        assertThat(api.feeds.cancelled.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"/v1/kv/b/k", "/v1/strong/b/k"})
+    void aWatchEndsWithAChangeOrItsWait(String key) throws InterruptedException {
+        upgrade();
+        String watch = "GET " + key + "?wait=50s HTTP/1.1\r\nHost: localhost\r\n";
+        try (RawClient client = send(watch + "\r\n")) {
+            Runnable signal = next(api.feeds.signals);
+            api.put(key, "v");
+            signal.run();
+            String known = "If-None-Match: " + client.receive().given("ETag");
+            client.send(watch + known + "\r\n\r\n");
+            signal = next(api.feeds.signals);
+            assertThat(api.request("GET", key + "?wait=10ms", known).status()).isEqualTo(304);
+            api.request("DELETE", key);
+            signal.run();
+            assertThat(client.receive().status()).isEqualTo(404);
+            assertThat(api.request("GET", key + "?wait=10ms").status()).isEqualTo(404);
+        }
+    }
+
+    @Test
+    void siblingsWaitTooAndWatchersAreLimitedAndEndWithTheNode() throws InterruptedException {
+        upgrade();
+        api.put("/v1/kv/b/k", "v");
+        api.put("/v1/kv/b/k", "w");
+        String known = "If-None-Match: " + api.request("GET", "/v1/kv/b/k").given("ETag");
+        String watch =
+                "GET /v1/kv/b/k?wait=50s HTTP/1.1\r\nHost: localhost\r\n" + known + "\r\n\r\n";
+        try (RawClient first = send(watch);
+                RawClient second = send(watch)) {
+            next(api.feeds.signals);
+            next(api.feeds.signals);
+            assertProblem(api.request("GET", FEED + "?wait=1s"), 429, "watchers");
+            second.reset();
+            assertThat(api.feeds.cancelled.tryAcquire(20, TimeUnit.SECONDS)).isTrue();
+            assertThat(api.request("GET", "/v1/kv/b/k?wait=10ms", known).status()).isEqualTo(304);
+            api.gate.drain();
+            assertProblem(first.receive(), 503, "stopping");
+        }
+    }
+}

@@ -1,0 +1,100 @@
+package coterie.replication.api;
+
+import coterie.ring.NodeId;
+import coterie.storage.ChangeFilter;
+import coterie.storage.ChangePosition;
+import coterie.storage.codec.ChangeCodec;
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.Output;
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.zip.CRC32C;
+
+/**
+ * A consumer's position in a change feed, which any node can continue from.
+ *
+ * @param millis the cluster time at which the consumer began or last caught up
+ * @param shardCounts the number of shards of each member, as last heard
+ * @param positions how far each shard's rows have been passed
+ */
+public record FeedCursor(
+        long feedId,
+        long millis,
+        SortedMap<NodeId, Integer> shardCounts,
+        SortedMap<ShardId, ChangePosition> positions) {
+    /** The most characters of a cursor, which must fit a request's headers. */
+    public static final int MAX_LENGTH = 24 * 1024;
+
+    private static final int FORMAT = 1;
+
+    /** One shard of a member. */
+    public record ShardId(NodeId member, int index) implements Comparable<ShardId> {
+        @Override
+        public int compareTo(ShardId other) {
+            int order = member.compareTo(other.member);
+            return order != 0 ? order : Integer.compare(index, other.index);
+        }
+    }
+
+    /** The text for clients. Its checksum covers the filter, for which alone it is valid. */
+    public String encode(ChangeFilter filter) {
+        Output out = new Output();
+        out.u8(FORMAT);
+        out.u64(feedId);
+        out.u64(millis);
+        shardCounts.forEach((member, count) -> {
+            SortedMap<ShardId, ChangePosition> own =
+                    positions.subMap(new ShardId(member, 0), new ShardId(member, count));
+            out.text(member.value());
+            out.u8(count - 1);
+            out.varint(own.size());
+            own.forEach((shard, position) -> {
+                out.u8(shard.index());
+                ChangeCodec.put(out, position);
+            });
+        });
+        out.u32(checksum(out.array(), out.size(), filter));
+        return Base64.getUrlEncoder().withoutPadding().encodeToString(out.toBytes());
+    }
+
+    /** Reads a text of {@link #encode}. */
+    public static FeedCursor decode(String text, ChangeFilter filter) throws MalformedException {
+        try {
+            byte[] bytes = Base64.getUrlDecoder().decode(text);
+            int length = bytes.length - Integer.BYTES;
+            if (text.length() > MAX_LENGTH
+                    || length < 1
+                    || bytes[0] != FORMAT
+                    || ByteBuffer.wrap(bytes).getInt(length) != checksum(bytes, length, filter)) {
+                throw new MalformedException("a cursor with a wrong length, format or checksum");
+            }
+            return decode(new Input(bytes, 1, length - 1));
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    static FeedCursor decode(Input in) throws MalformedException {
+        FeedCursor cursor = new FeedCursor(in.u64(), in.u64(), new TreeMap<>(), new TreeMap<>());
+        while (in.remaining() > 0) {
+            NodeId member = new NodeId(in.text());
+            cursor.shardCounts.put(member, in.u8() + 1);
+            for (int left = in.count(Long.BYTES); left > 0; left--) {
+                cursor.positions.put(new ShardId(member, in.u8()), ChangeCodec.position(in));
+            }
+        }
+        return cursor;
+    }
+
+    private static int checksum(byte[] bytes, int length, ChangeFilter filter) {
+        Output out = new Output();
+        ChangeCodec.put(out, filter);
+        CRC32C checksum = new CRC32C();
+        checksum.update(bytes, 0, length);
+        checksum.update(out.toBytes());
+        return (int) checksum.getValue();
+    }
+}

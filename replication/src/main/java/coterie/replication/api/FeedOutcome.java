@@ -1,0 +1,44 @@
+package coterie.replication.api;
+
+import coterie.ring.Key;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The result of a request for a page of a change feed. */
+public sealed interface FeedOutcome permits FeedOutcome.Events, FeedOutcome.Rejection, Failure {
+    /**
+     * A page.
+     *
+     * @param isCaughtUp whether the consumer now has every write that a majority had when the page
+     *     was requested
+     */
+    record Events(List<Event> events, FeedCursor cursor, boolean isCaughtUp)
+            implements FeedOutcome {}
+
+    /**
+     * The state of a key.
+     *
+     * @param ordinary the read of an ordinary key, or null
+     * @param strong the value of a strong key, or null
+     */
+    record Event(
+            Key key, ReadOutcome.@Nullable Read ordinary, StrongOutcome.@Nullable Found strong) {
+        public boolean isDeleted() {
+            return strong == null && (ordinary == null || ordinary.siblings().isAbsent());
+        }
+
+        public long sizeBytes() {
+            return (ordinary == null ? 0 : ordinary.siblings().sizeBytes())
+                    + (strong == null ? 0 : strong.content().sizeBytes());
+        }
+    }
+
+    /** Why the request can never succeed. */
+    enum Rejection implements FeedOutcome {
+        NO_FEED,
+        /** The cursor is from before the retention was changed, or the cluster restored. */
+        OTHER_FEED,
+        /** Tombstones that the consumer has not seen may have been purged. */
+        TOO_OLD
+    }
+}

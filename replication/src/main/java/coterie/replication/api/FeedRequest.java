@@ -1,0 +1,33 @@
+package coterie.replication.api;
+
+import coterie.storage.ChangeFilter;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request for one page of a change feed.
+ *
+ * @param since where to continue, or null to begin
+ * @param skipsPast whether a consumer that begins wants only the writes from now on
+ * @param limit the maximum number of events, 1 to {@link #MAX_EVENTS}
+ * @param waitNanos how long to wait for a first event
+ * @param timeoutNanos the timeout of each pass over the replicas
+ */
+public record FeedRequest(
+        ChangeFilter filter,
+        @Nullable FeedCursor since,
+        boolean skipsPast,
+        int limit,
+        long waitNanos,
+        long timeoutNanos) {
+    public static final int MAX_EVENTS = 1_000;
+
+    /** The request for the next page. */
+    public FeedRequest after(FeedCursor cursor, long nextWaitNanos) {
+        return new FeedRequest(filter, cursor, false, limit, nextWaitNanos, timeoutNanos);
+    }
+
+    /** The same request with another wait. */
+    public FeedRequest waiting(long nanos) {
+        return new FeedRequest(filter, since, skipsPast, limit, nanos, timeoutNanos);
+    }
+}

@@ -1,0 +1,132 @@
+package coterie.replication.feed;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Failure;
+import coterie.replication.api.FeedCursor;
+import coterie.replication.api.FeedOutcome;
+import coterie.replication.api.FeedRequest;
+import coterie.replication.message.PeerRequest;
+import coterie.replication.shard.Environment;
+import coterie.replication.shard.Operation;
+import coterie.replication.shard.ShardContext;
+import coterie.storage.ChangeScan;
+import coterie.storage.version.Value;
+import java.util.Objects;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A client's request for a page of a feed. It repeats passes until one has events or the wait ends.
+ */
+public final class FeedPoll extends Operation<FeedOutcome> {
+    /**
+     * The longest time between passes, which find the changes of shards that were not waited for.
+     */
+    private static final int IDLE_MILLIS = 5_000;
+
+    /** The same while shards are missing or still being indexed. */
+    private static final int BEHIND_MILLIS = 500;
+
+    private final EventReader reader;
+    private FeedRequest request;
+    private @Nullable FeedPass pass;
+
+    /** May be called on any thread. */
+    public FeedPoll(
+            ShardContext shard,
+            FeedRequest request,
+            EventReader reader,
+            Consumer<FeedOutcome> listener) {
+        super(shard, request.waitNanos(), listener);
+        this.request = request;
+        this.reader = reader;
+    }
+
+    public void start() {
+        if (shard().rings().bucket(request.filter().bucket()).feedId() == 0) {
+            finish(FeedOutcome.Rejection.NO_FEED);
+        } else {
+            shard().awaitCopies(request.timeoutNanos(), this::finish, _ -> pass());
+        }
+    }
+
+    public void cancel() {
+        end();
+        if (pass != null) {
+            pass.cancel();
+        }
+    }
+
+    private void pass() {
+        forgetRequests();
+        BucketProperties bucket = shard().rings().bucket(request.filter().bucket());
+        long nowMillis = shard().clusterClock().requireMillis();
+        FeedCursor since = request.since();
+        FeedCursor cursor =
+                since != null
+                        ? since
+                        : new FeedCursor(
+                                bucket.feedId(), nowMillis, new TreeMap<>(), new TreeMap<>());
+        if (bucket.feedId() == 0) {
+            finish(FeedOutcome.Rejection.NO_FEED);
+        } else if (!shard().mayServeStrict()) {
+            finish(new Failure.NoLease(shard().self()));
+        } else if (nowMillis == Value.NO_TIME) {
+            finish(
+                    new Failure.NotReady(
+                            "a change feed needs cluster time, which this node has not received yet"));
+        } else if (cursor.feedId() != bucket.feedId()) {
+            finish(FeedOutcome.Rejection.OTHER_FEED);
+        } else if (cursor.millis() < nowMillis - bucket.changesMillis()) {
+            finish(FeedOutcome.Rejection.TOO_OLD);
+        } else if (!hasEnded()) {
+            pass = new FeedPass(shard(), request, cursor, reader, this::passed);
+            pass.start();
+        }
+    }
+
+    private void passed(FeedOutcome outcome) {
+        if (outcome instanceof FeedOutcome.Events page
+                && page.events().isEmpty()
+                && remainingNanos() > 0) {
+            request = request.after(page.cursor(), request.waitNanos());
+            if (Objects.requireNonNull(pass).isAtEnd()) {
+                await(
+                        page.cursor(),
+                        Math.min(
+                                remainingMillis() + 1,
+                                page.isCaughtUp() ? IDLE_MILLIS : BEHIND_MILLIS));
+            } else {
+                after(0, this::pass);
+            }
+        } else {
+            finish(outcome);
+        }
+    }
+
+    private void await(FeedCursor cursor, int millis) {
+        Environment.Timer timer = after(millis * 1_000_000L, this::pass);
+        cursor.positions()
+                .forEach((source, position) -> {
+                    ChangeScan scan =
+                            new ChangeScan(request.filter(), cursor.feedId(), position, 1);
+                    call(
+                            source.member(),
+                            id ->
+                                    new PeerRequest.AwaitChanges(
+                                            new PeerRequest.Changes(
+                                                    id, shard().epoch(), source.index(), scan),
+                                            millis),
+                            _ -> {
+                                timer.cancel();
+                                pass();
+                            },
+                            _ -> {});
+                });
+    }
+
+    /** No deadline is armed: the last pass ends the request. */
+    @Override
+    protected void expired() {}
+}

@@ -1,0 +1,106 @@
+package coterie.replication.feed;
+
+import coterie.replication.agreed.StrongKeyMetadata;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.FeedCursor;
+import coterie.replication.api.FeedCursor.ShardId;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import coterie.ring.Topology;
+import coterie.storage.ChangeFilter;
+import coterie.storage.ShardMap;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.List;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The shards from which a feed is read in one epoch: those that are primaries of its partitions. A
+ * feed of fewer partitions therefore has a shorter cursor.
+ */
+final class FeedSources {
+    private final Topology topology;
+    private final List<Integer> factors;
+    private final List<PartitionId> partitions;
+    private final SortedMap<NodeId, List<PartitionId>> held = new TreeMap<>();
+    private final SortedMap<NodeId, Integer> shardCounts = new TreeMap<>();
+
+    /** A member that the cursor does not know is assumed to have one shard, until it responds. */
+    FeedSources(ShardContext shard, ChangeFilter filter, FeedCursor cursor) {
+        this.topology = shard.rings().topology();
+        this.factors = factors(shard, filter.bucket(), filter.ofCells());
+        this.partitions =
+                topology.reads().partitioner().all().stream().filter(filter::selects).toList();
+        for (PartitionId partition : partitions) {
+            for (NodeId member : primaries(topology, partition, factors)) {
+                held.computeIfAbsent(member, _ -> new ArrayList<>()).add(partition);
+            }
+        }
+        held.keySet()
+                .forEach(member ->
+                        shardCounts.put(member, cursor.shardCounts().getOrDefault(member, 1)));
+    }
+
+    /** The values of N with whose majorities the bucket's keys may have been written. */
+    static List<Integer> factors(ShardContext shard, String bucket, boolean isStrong) {
+        StrongKeyMetadata strong = shard.rings().agreed().strong();
+        BucketProperties properties = shard.rings().bucket(bucket);
+        return isStrong && strong.areAgreed()
+                ? List.of(strong.copies())
+                : properties.earlierN().with(properties.n()).values();
+    }
+
+    static List<NodeId> primaries(Topology topology, PartitionId partition, List<Integer> factors) {
+        List<PreferenceList> lists = topology.writeLists(partition, Collections.max(factors));
+        return lists.size() == 1
+                ? lists.getFirst().primaries()
+                : lists.stream().flatMap(list -> list.primaries().stream()).distinct().toList();
+    }
+
+    /** The number of shards of each member, which the caller corrects. */
+    SortedMap<NodeId, Integer> shardCounts() {
+        return shardCounts;
+    }
+
+    List<ShardId> shardsOf(NodeId member) {
+        return held.getOrDefault(member, List.of()).stream()
+                .map(partition -> shardOf(member, partition))
+                .distinct()
+                .toList();
+    }
+
+    List<ShardId> shardsOf(Key key) {
+        PartitionId partition = topology.reads().partitioner().of(key);
+        return primaries(topology, partition, factors).stream()
+                .map(member -> shardOf(member, partition))
+                .toList();
+    }
+
+    private ShardId shardOf(NodeId member, PartitionId partition) {
+        return new ShardId(
+                member, new ShardMap(shardCounts.getOrDefault(member, 1)).shardOf(partition));
+    }
+
+    /** Whether every majority of every partition's primaries includes one of these shards. */
+    boolean meetEveryMajority(Set<ShardId> shards) {
+        for (PartitionId partition : partitions) {
+            for (int n : factors) {
+                for (PreferenceList list : topology.writeLists(partition, n)) {
+                    int missing = 0;
+                    for (NodeId member : list.primaries()) {
+                        missing += shards.contains(shardOf(member, partition)) ? 0 : 1;
+                    }
+                    if (missing > list.primaries().size() / 2) {
+                        return false;
+                    }
+                }
+            }
+        }
+        return true;
+    }
+}

@@ -1,0 +1,76 @@
+package coterie.replication.feed;
+
+import coterie.replication.message.PeerRequest;
+import coterie.replication.shard.Operation;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.Stamp;
+import java.util.List;
+import java.util.Set;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Waits at all primaries of a key for its stamp to change. A signal follows each stamp that is
+ * learnt, so a read after the signal and the next wait leave no gap between them.
+ */
+public final class KeyWatch extends Operation<Void> {
+    private static final long RETRY_NANOS = 2_000_000_000L;
+
+    private final Key key;
+    private final boolean isStrong;
+    private final Runnable signal;
+    private final Set<NodeId> replicas = new TreeSet<>();
+
+    /** May be called on any thread. */
+    public KeyWatch(
+            ShardContext shard, Key key, boolean isStrong, long waitNanos, Runnable signal) {
+        super(shard, waitNanos, _ -> {});
+        this.key = key;
+        this.isStrong = isStrong;
+        this.signal = signal;
+    }
+
+    public void start() {
+        armDeadline();
+        ringChanged();
+    }
+
+    public void cancel() {
+        end();
+    }
+
+    @Override
+    protected void ringChanged() {
+        List<Integer> factors = FeedSources.factors(shard(), key.bucket(), isStrong);
+        for (NodeId replica :
+                FeedSources.primaries(
+                        shard().rings().topology(), shard().rings().partitionOf(key), factors)) {
+            if (replicas.add(replica)) {
+                await(replica, null);
+            }
+        }
+    }
+
+    private void await(NodeId replica, @Nullable Stamp known) {
+        call(
+                replica,
+                id ->
+                        new PeerRequest.Watch(
+                                id, shard().epoch(), key, isStrong, known, remainingMillis()),
+                reply ->
+                        reply.stamps().stream()
+                                .limit(1)
+                                .forEach(stamp -> {
+                                    signal.run();
+                                    await(replica, stamp);
+                                }),
+                _ -> after(RETRY_NANOS, () -> await(replica, known)));
+    }
+
+    @Override
+    protected void expired() {
+        end();
+    }
+}

@@ -1,0 +1,98 @@
+package coterie.replication.feed;
+
+import coterie.replication.shard.Environment;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.storage.ChangeListener;
+import coterie.storage.Stamp;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The requests that wait at a shard for a change of a key or a bucket. The storage engine reports
+ * changes only while there is one.
+ */
+final class Waiters {
+    static final int MAX_WAITERS = 65_536;
+    private static final long MAX_WAIT_NANOS = 60_000_000_000L;
+
+    private final ShardContext shard;
+    private final ChangeListener listener;
+    private final Map<Topic, Set<Waiter>> byTopic = new HashMap<>();
+    private int count;
+
+    /** One key, or with null all keys of the bucket. */
+    record Topic(String bucket, @Nullable Key key, boolean isStrong) {}
+
+    /** One request. It gets at most one reply, and none if its time runs out. */
+    final class Waiter {
+        private final Topic topic;
+        private final @Nullable Stamp known;
+        private final Consumer<Stamp> reply;
+        private final Environment.Timer timer;
+
+        private Waiter(Topic topic, @Nullable Stamp known, long nanos, Consumer<Stamp> reply) {
+            this.topic = topic;
+            this.known = known;
+            this.reply = reply;
+            this.timer = shard.environment().after(nanos, this::remove);
+        }
+
+        /** Replies, unless the request knows this stamp. */
+        void offer(Stamp stamp) {
+            if (!stamp.equals(known) && remove()) {
+                timer.cancel();
+                reply.accept(stamp);
+            }
+        }
+
+        private boolean remove() {
+            Set<Waiter> others = byTopic.get(topic);
+            if (others == null || !others.remove(this)) {
+                return false;
+            }
+            if (others.isEmpty()) {
+                byTopic.remove(topic);
+            }
+            if (--count == 0) {
+                shard.engine().listen(null);
+            }
+            return true;
+        }
+    }
+
+    Waiters(ShardContext shard, ChangeListener listener) {
+        this.shard = shard;
+        this.listener = listener;
+    }
+
+    /**
+     * Returns null if too many wait. Otherwise the caller must check for a change that came before.
+     */
+    @Nullable Waiter add(
+            Topic topic, @Nullable Stamp known, int waitMillis, Consumer<Stamp> reply) {
+        if (count == MAX_WAITERS) {
+            return null;
+        }
+        if (count++ == 0) {
+            shard.engine().listen(listener);
+        }
+        Waiter waiter =
+                new Waiter(topic, known, Math.min(MAX_WAIT_NANOS, waitMillis * 1_000_000L), reply);
+        byTopic.computeIfAbsent(topic, _ -> new LinkedHashSet<>()).add(waiter);
+        return waiter;
+    }
+
+    boolean has(Topic topic) {
+        return byTopic.containsKey(topic);
+    }
+
+    void offer(Topic topic, Stamp stamp) {
+        List.copyOf(byTopic.getOrDefault(topic, Set.of())).forEach(waiter -> waiter.offer(stamp));
+    }
+}

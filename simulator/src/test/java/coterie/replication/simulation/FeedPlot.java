@@ -1,0 +1,208 @@
+package coterie.replication.simulation;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.replication.Node;
+import coterie.replication.agreed.Command;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.FeedOutcome;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.register.Condition;
+import coterie.ring.Key;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** Two consumers, and writers of lasting values, beside the clients of an {@link ExpiryPlot}. */
+final class FeedPlot {
+    private static final long SECOND_NANOS = 1_000 * Scenario.MILLIS;
+    private static final long TIMEOUT_NANOS = 3 * SECOND_NANOS;
+    private static final Command FEED =
+            new Command.SetBucket(
+                    ExpiryInterceptor.PREFIX, BucketProperties.DEFAULT.withFeed(40_000, 1));
+    private static final List<Key> KEYS =
+            IntStream.range(0, 8)
+                    .mapToObj(
+                            i -> Key.of(ExpiryInterceptor.PREFIX, ("lasting" + i).getBytes(UTF_8)))
+                    .toList();
+
+    private final SimulatedCluster cluster;
+    private final SplittableRandom random;
+    private final List<FeedConsumer> consumers;
+    private int values;
+
+    FeedPlot(SimulatedCluster cluster) {
+        this.cluster = cluster;
+        this.random = new SplittableRandom(~cluster.scenario().seed());
+        this.consumers =
+                Stream.of(false, true)
+                        .map(isStrong ->
+                                new FeedConsumer(
+                                        FeedConsumer.all(cluster, isStrong), FeedFault.NONE))
+                        .toList();
+    }
+
+    void start() {
+        consumers.forEach(this::poll);
+        write();
+    }
+
+    private void withAnyNode(Consumer<Node> action) {
+        if (!cluster.servers().isEmpty()) {
+            action.accept(cluster.servers().get(random.nextInt(cluster.servers().size())).node());
+        }
+    }
+
+    /** A response that comes after the consumer has given up on it is dropped. */
+    private void poll(FeedConsumer consumer) {
+        boolean[] isOver = {false};
+        Runnable next =
+                () -> {
+                    if (!isOver[0]) {
+                        isOver[0] = true;
+                        cluster.schedule()
+                                .after(
+                                        random.nextLong(SECOND_NANOS),
+                                        "a consumer",
+                                        () -> poll(consumer));
+                    }
+                };
+        cluster.schedule().after(8 * SECOND_NANOS, "a consumer's timeout", next);
+        withAnyNode(node ->
+                node.changes(
+                        consumer.request(node, 1 + random.nextInt(20), random.nextInt(2_000)),
+                        outcome -> {
+                            if (!isOver[0]) {
+                                consumer.take(node, outcome);
+                                next.run();
+                            }
+                        }));
+    }
+
+    private void write() {
+        withAnyNode(node -> {
+            if (node.agreed().bucket(ExpiryInterceptor.PREFIX).feedId() == 0 && values > 5) {
+                node.propose(FEED, TIMEOUT_NANOS, _ -> {});
+            }
+            if (!cluster.isHealing()) {
+                write(
+                        node,
+                        KEYS.get(random.nextInt(KEYS.size())),
+                        random.nextInt(3) == 0 ? null : NamedValues.named("w" + values++, 0));
+            }
+        });
+        cluster.schedule().after(random.nextLong(SECOND_NANOS), "a writer", this::write);
+    }
+
+    private void write(Node node, Key key, @Nullable Content content) {
+        if (random.nextBoolean()) {
+            node.strong(
+                    new StrongRequest(
+                            key,
+                            new StrongRequest.Change(Condition.Always.ALWAYS, content),
+                            null,
+                            TIMEOUT_NANOS),
+                    _ -> {});
+            return;
+        }
+        ReplicaCount w = random.nextBoolean() ? ReplicaCount.Word.ONE : ReplicaCount.Word.QUORUM;
+        node.get(
+                new GetRequest(key, null, null, null, null, TIMEOUT_NANOS),
+                outcome -> {
+                    if (outcome instanceof ReadOutcome.Read read) {
+                        node.put(
+                                new PutRequest(
+                                        key,
+                                        content == null ? Tombstone.TOMBSTONE : content,
+                                        read.siblings().context(),
+                                        null,
+                                        w,
+                                        null,
+                                        TIMEOUT_NANOS),
+                                _ -> {});
+                    }
+                });
+    }
+
+    int events() {
+        return consumers.stream().mapToInt(one -> one.events).sum();
+    }
+
+    /**
+     * Compares the copies with the bucket, after the cluster has healed and all else has expired.
+     */
+    List<String> finish() {
+        List<String> violations = new ArrayList<>();
+        Node node = cluster.servers().getFirst().node();
+        boolean hasLoss =
+                cluster.servers().stream()
+                        .anyMatch(one -> one.node().strongStatus().lostPartitions() > 0);
+        for (FeedConsumer consumer : hasLoss ? consumers.subList(0, 1) : consumers) {
+            SortedMap<Key, List<String>> stored = new TreeMap<>();
+            for (Key key : KEYS) {
+                read(
+                        node,
+                        key,
+                        consumer.filter.ofCells(),
+                        event ->
+                                stored.put(
+                                        key,
+                                        FeedConsumer.values(event).stream()
+                                                .map(NamedValues::name)
+                                                .toList()));
+            }
+            cluster.schedule().time().advance(10 * SECOND_NANOS);
+            stored.values().removeIf(List::isEmpty);
+            if (!stored.equals(consumer.copy)) {
+                violations.add("the bucket has " + stored + ", but the copy " + consumer.copy);
+            }
+            consumer.returned.forEach(name -> violations.add(name + " came back"));
+        }
+        return violations;
+    }
+
+    private static void read(
+            Node node, Key key, boolean isStrong, Consumer<FeedOutcome.Event> listener) {
+        if (isStrong) {
+            node.strong(
+                    new StrongRequest(key, null, null, TIMEOUT_NANOS),
+                    outcome ->
+                            listener.accept(
+                                    new FeedOutcome.Event(
+                                            key,
+                                            null,
+                                            outcome instanceof StrongOutcome.Found found
+                                                    ? found
+                                                    : null)));
+        } else {
+            node.get(
+                    new GetRequest(
+                            key,
+                            null,
+                            null,
+                            ReplicaCount.Word.ALL,
+                            Quorum.Kind.STRICT,
+                            TIMEOUT_NANOS),
+                    outcome ->
+                            listener.accept(
+                                    new FeedOutcome.Event(
+                                            key,
+                                            outcome instanceof ReadOutcome.Read read ? read : null,
+                                            null)));
+        }
+    }
+}

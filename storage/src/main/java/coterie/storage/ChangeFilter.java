@@ -1,0 +1,26 @@
+package coterie.storage;
+
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
+import java.util.Arrays;
+
+/**
+ * Selects the keys of a change feed.
+ *
+ * @param ofCells whether it selects cells, which hold strong keys, instead of records
+ * @param endPartition the first partition that is not selected
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record ChangeFilter(
+        String bucket, boolean ofCells, byte[] prefix, int firstPartition, int endPartition) {
+    public boolean selects(PartitionId partition) {
+        return partition.value() >= firstPartition && partition.value() < endPartition;
+    }
+
+    public boolean selects(Key key, Partitioner partitioner) {
+        return key.bytes().length >= prefix.length
+                && Arrays.equals(key.bytes(), 0, prefix.length, prefix, 0, prefix.length)
+                && selects(partitioner.of(key));
+    }
+}

@@ -1,0 +1,9 @@
+package coterie.storage;
+
+import coterie.ring.Key;
+
+/** Receives the keys that a commit has written, after its sync and on the shard's mailbox. */
+@FunctionalInterface
+public interface ChangeListener {
+    void changed(Key key, boolean ofCell);
+}

@@ -1,0 +1,56 @@
+package coterie.storage.codec;
+
+import coterie.ring.Key;
+import coterie.storage.ChangeFilter;
+import coterie.storage.ChangePosition;
+import coterie.storage.Stamp;
+
+/** Encodes and decodes the types of the change index, for rows, messages and cursors. */
+public final class ChangeCodec {
+    private ChangeCodec() {}
+
+    public static void put(Output out, Stamp stamp) {
+        out.u64(stamp.high());
+        out.u64(stamp.middle());
+        out.u64(stamp.low());
+    }
+
+    public static Stamp stamp(Input in) throws MalformedException {
+        return new Stamp(in.u64(), in.u64(), in.u64());
+    }
+
+    public static void put(Output out, ChangePosition position) {
+        out.u64(position.run());
+        out.varint(position.number());
+    }
+
+    public static ChangePosition position(Input in) throws MalformedException {
+        return new ChangePosition(in.u64(), number(in));
+    }
+
+    /** Reads the number of a position. */
+    public static long number(Input in) throws MalformedException {
+        long number = in.varint();
+        if (number < 0) {
+            throw new MalformedException("a position of " + Long.toUnsignedString(number));
+        }
+        return number;
+    }
+
+    public static void put(Output out, ChangeFilter filter) {
+        out.text(filter.bucket());
+        out.u8(filter.ofCells() ? 1 : 0);
+        out.varint(filter.prefix().length);
+        out.bytes(filter.prefix());
+        out.u16(filter.firstPartition());
+        out.u16(filter.endPartition());
+    }
+
+    public static ChangeFilter filter(Input in) throws MalformedException {
+        String bucket = in.text();
+        if (!Key.isBucket(bucket)) {
+            throw new MalformedException("'" + bucket + "' is not a valid bucket name");
+        }
+        return new ChangeFilter(bucket, in.u8() != 0, in.bytes(in.count(1)), in.u16(), in.u16());
+    }
+}
