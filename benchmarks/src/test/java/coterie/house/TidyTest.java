@@ -30,7 +30,8 @@ class TidyTest {
      * what users call it.
      */
     private static final Pattern BANNED_NAME =
-            Pattern.compile("(Manager|Helper|Utils?|Processor|Data(?!Directory)|Info|Impl)(?![a-z])");
+            Pattern.compile(
+                    "(Manager|Helper|Utils?|Processor|Data(?!Directory)|Info|Impl)(?![a-z])");
 
     /** Written in halves, lest this file break its own rule. */
     private static final Pattern LEFT_FOR_LATER =
