@@ -225,4 +225,40 @@ class DispatchTest {
             assertThat(lock.isHeld()).isFalse();
         }
     }
+
+    @Test
+    void aPrefixDeleteThatMayStillBeRunningIsNotSentAgain() throws IOException {
+        List<String> arrivals = new CopyOnWriteArrayList<>();
+        String url =
+                node(exchange -> {
+                    arrivals.add(exchange.getRequestMethod());
+                    respond(
+                            exchange,
+                            arrivals.size() == 1 ? 504 : 200,
+                            arrivals.size() == 1 ? "" : "{'deleted':1}");
+                });
+        try (Coterie client = Coterie.of(url)) {
+            assertThatThrownBy(client.blocking().strongBucket("b", Codec.TEXT)::deleteAll)
+                    .isInstanceOfSatisfying(
+                            CoterieException.class, e -> assertThat(e.mayHaveApplied()).isTrue());
+        }
+        assertThat(arrivals).hasSize(1);
+    }
+
+    @Test
+    void aPrefixDeleteRepeatsAPageThatHasFailedAndCountsItsKeys() throws IOException {
+        List<String> arrivals = new CopyOnWriteArrayList<>();
+        String url =
+                node(exchange -> {
+                    arrivals.add(exchange.getRequestMethod());
+                    boolean isFirst = arrivals.size() == 1;
+                    respond(
+                            exchange,
+                            isFirst ? 429 : 200,
+                            isFirst ? "{'outcome':'unknown','deleted':2}" : "{'deleted':1}");
+                });
+        try (Coterie client = Coterie.of(url)) {
+            assertThat(client.blocking().strongBucket("b", Codec.TEXT).deleteAll()).isEqualTo(3);
+        }
+    }
 }

@@ -44,7 +44,6 @@ public record Request(String method, String target, Map<String, String> headers,
     /** Whether sending it again does no harm. */
     boolean isRepeatable() {
         return isRead()
-                || (method.equals("DELETE") && target.matches("/v1/(kv|strong)/[^/?]+\\?.*"))
                 || (method.equals("PATCH")
                         && target.matches("/v1/(kv|strong)/.*")
                         && !headers.containsKey("If-Match"))

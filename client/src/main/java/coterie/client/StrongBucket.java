@@ -171,7 +171,7 @@ public final class StrongBucket<T> {
      * Deletes the keys with this prefix, which must not be empty. This is not atomic: a key that is
      * written meanwhile may survive, and after a failure the call can be repeated.
      *
-     * @return the number of deleted keys, without those of attempts that failed
+     * @return the number of deleted keys
      */
     public CompletableFuture<Long> deleteByPrefix(String prefix) {
         return PrefixDelete.byPrefix(client, path, prefix);

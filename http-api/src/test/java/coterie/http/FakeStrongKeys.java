@@ -44,6 +44,9 @@ public final class FakeStrongKeys implements StrongKeys {
     /** What the next transactions end in; any further one commits and changes nothing. */
     public final Queue<TransactionOutcome> decisions = new ConcurrentLinkedQueue<>();
 
+    /** Runs once, between the next request and its response. */
+    public volatile @Nullable Runnable beforeNextResponse;
+
     /** What the next snapshot ends in. */
     public @Nullable SnapshotOutcome nextSnapshot;
 
@@ -65,7 +68,13 @@ public final class FakeStrongKeys implements StrongKeys {
         } else {
             outcome = change(request.key(), change, present);
         }
-        Thread.ofVirtual().start(() -> listener.accept(outcome));
+        Runnable before = Objects.requireNonNullElse(beforeNextResponse, () -> {});
+        beforeNextResponse = null;
+        Thread.ofVirtual()
+                .start(() -> {
+                    before.run();
+                    listener.accept(outcome);
+                });
     }
 
     /** Waits until so many requests have come, and fails where they do not. */

@@ -80,22 +80,40 @@ public record PrefixDeleteRoute(
                 this::deleteStrongKey);
     }
 
+    /** Deletes the version that it reads, so that a concurrent write survives. */
     private void deleteStrongKey(Key key, long timeoutNanos, Consumer<KeyResult> listener) {
-        StrongRequest.Change delete = new StrongRequest.Change(Condition.Always.ALWAYS, null);
+        long deadline = System.nanoTime() + timeoutNanos;
         strong.strong(
-                new StrongRequest(key, delete, null, timeoutNanos),
-                outcome -> listener.accept(result(key, outcome)));
+                new StrongRequest(key, null, null, timeoutNanos),
+                read -> {
+                    if (read instanceof StrongOutcome.Found found) {
+                        StrongRequest.Change delete =
+                                new StrongRequest.Change(
+                                        new Condition.Unchanged(found.version()), null);
+                        strong.strong(
+                                new StrongRequest(
+                                        key,
+                                        delete,
+                                        null,
+                                        Math.max(1, deadline - System.nanoTime())),
+                                outcome -> listener.accept(result(key, outcome, true)));
+                    } else {
+                        listener.accept(result(key, read, false));
+                    }
+                });
     }
 
-    private KeyResult result(Key key, StrongOutcome outcome) {
+    private KeyResult result(Key key, StrongOutcome outcome, boolean isWrite) {
         if (outcome instanceof Failure failure) {
-            keys.meter().writeFailed(failure);
-            return KeyResult.failed(key, FailureMapper.problem(failure, true));
+            if (isWrite) {
+                keys.meter().writeFailed(failure);
+            }
+            return KeyResult.failed(key, FailureMapper.problem(failure, isWrite));
         }
-        // Without a condition, a fencing token or an id, a delete has no other outcome.
-        return ((StrongOutcome.Changed) outcome).version() == null
-                ? KeyResult.failed(key, Problem.notFound("there is no value under '" + key + "'"))
-                : KeyResult.written(key, null);
+        return outcome instanceof StrongOutcome.Changed
+                ? KeyResult.written(key, null)
+                : KeyResult.failed(
+                        key, Problem.notFound("the listed value of '" + key + "' is gone"));
     }
 
     private ListRequest page(

@@ -4,6 +4,7 @@ import static coterie.http.BadInputTest.assertProblem;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
+import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.Failure;
@@ -76,6 +77,19 @@ class PrefixDeleteRouteTest {
         assertThat(api.request("GET", "/v1/kv/b/k").json().findValuesAsText("text"))
                 .containsExactly("concurrent");
         assertThat(api.store.lists.getFirst().r()).isEqualTo(ReplicaCount.Word.QUORUM);
+    }
+
+    @Test
+    void aStrongWriteBetweenTheReadAndTheDeleteSurvives() {
+        FakeStrongKeys strong = new FakeStrongKeys();
+        try (ApiServer node = new ApiServer(3, strong)) {
+            node.put("/v1/strong/b/k", "old");
+            strong.beforeNextResponse = () -> node.put("/v1/strong/b/k", "concurrent");
+
+            assertThat(node.request("DELETE", "/v1/strong/b?all=true").text())
+                    .isEqualTo("{\"deleted\":0}");
+            assertThat(node.request("GET", "/v1/strong/b/k").text()).isEqualTo("concurrent");
+        }
     }
 
     @Test
