@@ -128,21 +128,20 @@ public final class ChangesRoute {
         }
 
         void fetch(FeedRequest request) {
+            Consumer<FeedOutcome> listener =
+                    outcome -> exchange.onLoop(sizeBytes(outcome), () -> fetched(request, outcome));
             watches.admission()
                     .enter(
                             exchange,
                             request.timeoutNanos() + request.waitNanos(),
                             null,
-                            _ ->
-                                    cancel =
-                                            watches.feeds()
-                                                    .changes(
-                                                            request,
-                                                            outcome ->
-                                                                    exchange.onLoop(() ->
-                                                                            fetched(
-                                                                                    request,
-                                                                                    outcome))));
+                            _ -> cancel = watches.feeds().changes(request, listener));
+        }
+
+        private static long sizeBytes(FeedOutcome outcome) {
+            return outcome instanceof FeedOutcome.Events page
+                    ? page.events().stream().mapToLong(FeedOutcome.Event::sizeBytes).sum()
+                    : 0;
         }
 
         private void fetched(FeedRequest request, FeedOutcome outcome) {

@@ -9,6 +9,8 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.api.ChangeFeeds;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.text.Quantities;
@@ -146,8 +148,19 @@ public record Watches(
                         _ ->
                                 read.accept(
                                         timeoutNanos,
-                                        result -> exchange.onLoop(() -> take(result, isLast))));
+                                        result ->
+                                                exchange.onLoop(
+                                                        sizeBytes(result),
+                                                        () -> take(result, isLast))));
             }
+        }
+
+        private static long sizeBytes(Object result) {
+            return switch (result) {
+                case ReadOutcome.Read read -> read.siblings().sizeBytes();
+                case StrongOutcome.Found found -> found.content().sizeBytes();
+                default -> 0;
+            };
         }
 
         private void take(T result, boolean isLast) {
