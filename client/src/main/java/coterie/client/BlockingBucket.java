@@ -5,7 +5,6 @@ import static coterie.client.BlockingCoterie.await;
 import java.time.Duration;
 import java.time.Instant;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -100,12 +99,7 @@ public final class BlockingBucket<T> {
 
     /** See {@link Bucket#watch}. Interrupt the thread to stop waiting. */
     public Versioned<T> watch(Versioned<T> seen) {
-        CompletableFuture<Versioned<T>> changed = bucket.watch(seen);
-        try {
-            return await(changed);
-        } finally {
-            changed.cancel(false);
-        }
+        return await(bucket.watch(seen));
     }
 
     /** The asynchronous bucket. */

@@ -6,7 +6,6 @@ import java.time.Duration;
 import java.time.Instant;
 import java.util.List;
 import java.util.Optional;
-import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -116,12 +115,7 @@ public final class BlockingStrongBucket<T> {
 
     /** See {@link StrongBucket#watch}. Interrupt the thread to stop waiting. */
     public Versioned<T> watch(Versioned<T> seen) {
-        CompletableFuture<Versioned<T>> changed = bucket.watch(seen);
-        try {
-            return await(changed);
-        } finally {
-            changed.cancel(false);
-        }
+        return await(bucket.watch(seen));
     }
 
     /** The asynchronous bucket. */

@@ -67,7 +67,7 @@ public final class LockBuilder {
         CompletableFuture<Lock> acquired =
                 take(owner, ttl, wait).thenCompose(lock -> lock.keepRenewed(callback));
         CompletableFuture<Lock> result = acquired.copy();
-        // A lock that nobody waits for any more would otherwise be renewed for ever.
+        // A lock that nobody waits for any more would otherwise be renewed indefinitely.
         var unused =
                 result.exceptionallyCompose(abandoned ->
                         acquired.thenCompose(lock -> lock.release().thenApply(released -> lock)));

@@ -218,7 +218,8 @@ final class FeedPass extends Operation<FeedOutcome> {
     }
 
     /**
-     * Takes the shards' rows in turns, from a random shard on, so that a small limit starves none.
+     * Takes the shards' rows round-robin, from a random shard on, so that a small limit starves
+     * none.
      */
     private void read() {
         List<Map.Entry<ShardId, ChangeScan.Result>> left = new ArrayList<>(pages.entrySet());

@@ -80,7 +80,7 @@ public final class ShardContext {
 
     /**
      * The time by which reads hide expired values. Hiding destroys nothing, so the wall clock may
-     * stand in for cluster time.
+     * substitute for cluster time.
      */
     public long readMillis() {
         long millis = node.clock().millis();
