@@ -43,6 +43,7 @@ final class GuardedCommand {
         Runtime.getRuntime().addShutdownHook(ending);
         int status = ExitStatus.USAGE.code();
         try {
+            watchdog.expect(command, untilWatchdogActs());
             status = watch(processes.start(command));
             return status;
         } finally {
@@ -103,9 +104,13 @@ final class GuardedCommand {
     /** Returns whether any process of the command is left. */
     private boolean armWatchdog() {
         List<ProcessHandle> roots = processes.roots();
-        // After the time of LockDuty.KILL, and before the lock expires.
-        watchdog.arm(roots, Duration.ofNanos(lock.ttlNanos() / 100 * 95 - lock.ageNanos()));
+        watchdog.arm(roots, untilWatchdogActs());
         return !roots.isEmpty();
+    }
+
+    /** After {@link LockAction#KILL} is due, and before the lock expires. */
+    private Duration untilWatchdogActs() {
+        return Duration.ofNanos(lock.ttlNanos() / 100 * 95 - lock.ageNanos());
     }
 
     private void renew() {

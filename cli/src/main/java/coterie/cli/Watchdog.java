@@ -10,6 +10,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.UUID;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -20,8 +21,8 @@ import java.util.stream.Stream;
 final class Watchdog implements AutoCloseable {
 
     /**
-     * Each line of input has the seconds until the next one is due, and the process ids. A shell
-     * without {@code read -t} notices only the end of the input.
+     * Each line of input has the seconds until the next one is due, and the process ids or a mark.
+     * A shell without {@code read -t} notices only the end of the input.
      */
     private static final String SCRIPT =
             """
@@ -37,6 +38,12 @@ final class Watchdog implements AutoCloseable {
             while read $limit seconds more; do
                 pids=$more limit=${timed:+-t $seconds}
             done
+            case $pids in *=*)
+                marked() { grep -lzxF "$1" /proc/[0-9]*/environ | cut -d/ -f3; }
+                for pid in $(marked "$pids"); do end "$pid"; done
+                sleep 0.1 # a process has the mark only after its exec
+                pids=$(marked "$pids")
+            esac
             for pid in $pids; do end "$pid"; done
             """;
 
@@ -64,9 +71,22 @@ final class Watchdog implements AutoCloseable {
         return Stream.of(programs).filter(program -> Files.isExecutable(Path.of(program)));
     }
 
+    /**
+     * Covers the time from a command's start to the first {@link #arm}, when its process id is not
+     * yet known: the shell finds it by a mark in its environment.
+     */
+    void expect(ProcessBuilder command, Duration time) {
+        String mark = UUID.randomUUID().toString();
+        command.environment().put("COTERIE_WATCHDOG", mark);
+        send(time, " COTERIE_WATCHDOG=" + mark);
+    }
+
     /** Has these processes and their descendants killed unless this is called again in time. */
     void arm(Collection<ProcessHandle> processes, Duration time) {
-        String pids = processes.stream().map(one -> " " + one.pid()).collect(Collectors.joining());
+        send(time, processes.stream().map(one -> " " + one.pid()).collect(Collectors.joining()));
+    }
+
+    private void send(Duration time, String pids) {
         String line = Math.max(1, time.toMillis()) / 1_000.0 + pids + "\n";
         try {
             shell.getOutputStream().write(line.getBytes(US_ASCII));

@@ -27,7 +27,9 @@ public final class SettingSources {
                     "COTERIE_URL",
                     "COTERIE_CONFIG",
                     "COTERIE_TOKEN",
-                    "COTERIE_CA");
+                    "COTERIE_CA",
+                    "COTERIE_FENCE",
+                    "COTERIE_WATCHDOG");
 
     private final Map<Setting, Given> given = new EnumMap<>(Setting.class);
     private final Set<String> mistakes = new LinkedHashSet<>();
