@@ -4,6 +4,7 @@ import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.FeedRequest;
 import coterie.ring.Key;
+import coterie.storage.Stamp;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.Semaphore;
@@ -31,7 +32,8 @@ public final class FakeFeeds implements ChangeFeeds {
     }
 
     @Override
-    public Runnable watch(Key key, boolean isStrong, long waitNanos, Runnable signal) {
+    public Runnable watch(
+            Key key, boolean isStrong, @Nullable Stamp known, long waitNanos, Runnable signal) {
         signals.add(signal);
         return cancelled::release;
     }

@@ -73,6 +73,7 @@ import coterie.storage.ChangeFilter;
 import coterie.storage.ChangeScan;
 import coterie.storage.HintCount;
 import coterie.storage.ShardMap;
+import coterie.storage.Stamp;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -378,9 +379,10 @@ public final class Node
     }
 
     @Override
-    public Runnable watch(Key key, boolean isStrong, long waitNanos, Runnable signal) {
+    public Runnable watch(
+            Key key, boolean isStrong, @Nullable Stamp known, long waitNanos, Runnable signal) {
         Shard shard = shardOf(key);
-        KeyWatch watch = new KeyWatch(shard.context(), key, isStrong, waitNanos, signal);
+        KeyWatch watch = new KeyWatch(shard.context(), key, isStrong, known, waitNanos, signal);
         shard.post(watch::start);
         return () -> shard.post(watch::cancel);
     }

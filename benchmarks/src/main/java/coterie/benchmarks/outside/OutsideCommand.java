@@ -21,7 +21,8 @@ import picocli.CommandLine.Option;
         mixinStandardHelpOptions = true,
         sortOptions = false,
         description = {
-            "Measures three 'serve' processes over HTTP: value sizes, key counts (also with a page"
+            "Measures three 'serve' processes over HTTP: warm-up, the cost of siblings and"
+                    + " feeds, value sizes, key counts (also with a page"
                     + " cache smaller than the data), latency against rate, overload, and a dead node."
                     + " It starts and stops the nodes itself.",
             "Percentiles are those of successful requests, and count from when a request was due."
@@ -33,6 +34,8 @@ public final class OutsideCommand extends BenchmarkCommand {
 
     /** The experiments that can be selected. */
     enum Part {
+        warmup,
+        writes,
         sizes,
         keys,
         curve,
@@ -78,6 +81,12 @@ public final class OutsideCommand extends BenchmarkCommand {
             throws IOException, InterruptedException {
         Testbed ground = options.ground(scale(), progress);
         List<ExperimentResult> sections = new ArrayList<>();
+        if (asks(Part.warmup)) {
+            sections.add(new WarmUpExperiment(ground).measure());
+        }
+        if (asks(Part.writes)) {
+            sections.add(new WriteCostExperiment(ground).measure());
+        }
         if (asks(Part.sizes)) {
             sections.add(new ValueSizeExperiment(ground).measure());
         }

@@ -149,10 +149,16 @@ record Testbed(
 
     /** Lets a cluster, and the generator, work for a while. */
     void heat(Case load) throws InterruptedException {
+        heat(List.of(load));
+    }
+
+    void heat(List<Case> loads) throws InterruptedException {
         long end = System.nanoTime() + scale.heat().toNanos();
         progress.line("warming up");
         do {
-            RunResult _ = load.measure(0);
+            for (Case load : loads) {
+                RunResult _ = load.measure(0);
+            }
         } while (System.nanoTime() - end < 0);
     }
 

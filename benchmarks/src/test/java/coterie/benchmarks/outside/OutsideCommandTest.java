@@ -40,6 +40,18 @@ class OutsideCommandTest {
     }
 
     @Test
+    void warmUpAndWriteCostsAreMeasured() {
+        int status =
+                command.run(
+                        "--launcher=" + String.join(",", QuickLauncher.words()),
+                        "--tiny",
+                        "--only=warmup,writes");
+
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out()).contains("| first period | ", "| siblings | ", "| feed | ");
+    }
+
+    @Test
     void wrongUsageIsNamed() {
         assertThat(command.run("--keys=1,2,3")).isEqualTo(2);
         assertThat(command.run("--only=mood")).isEqualTo(2);

@@ -13,12 +13,14 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
+import coterie.storage.Stamp;
 import coterie.text.Quantities;
 import java.time.Duration;
 import java.util.Map;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
 
 /** What the requests that wait for a change have in common, and the watch of one key. */
 public record Watches(
@@ -77,21 +79,26 @@ public record Watches(
             Predicate<T> isKnown,
             Consumer<T> respond) {
         Expiry.requireUpgrade(cluster, WAIT);
-        Watch<T> watch = new Watch<>(this, exchange, read, isKnown, respond);
+        Watch<T> watch = new Watch<>(this, exchange, key, isStrong, read, isKnown, respond);
         admit(exchange, watch::stop);
         exchange.report().watches();
-        watch.start(key, isStrong, waitNanos);
+        watch.start(waitNanos);
     }
 
     /** Confined to the exchange's loop. */
     private static final class Watch<T> {
         private final Watches watches;
         private final HttpExchange exchange;
+        private final Key key;
+        private final boolean isStrong;
         private final long timeoutNanos;
         private final BiConsumer<Long, Consumer<T>> read;
         private final Predicate<T> isKnown;
         private final Consumer<T> respond;
-        private Runnable cancel = () -> {};
+        private long timer = -1;
+        private long deadlineNanos;
+        private @Nullable Runnable cancelAtReplicas;
+        private boolean isStopped;
         private boolean isReading;
         private boolean isOutdated;
         private boolean isLate;
@@ -99,22 +106,24 @@ public record Watches(
         Watch(
                 Watches watches,
                 HttpExchange exchange,
+                Key key,
+                boolean isStrong,
                 BiConsumer<Long, Consumer<T>> read,
                 Predicate<T> isKnown,
                 Consumer<T> respond) {
             this.watches = watches;
             this.exchange = exchange;
+            this.key = key;
+            this.isStrong = isStrong;
             this.timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
             this.read = read;
             this.isKnown = isKnown;
             this.respond = respond;
         }
 
-        void start(Key key, boolean isStrong, long waitNanos) {
-            Runnable atReplicas =
-                    watches.feeds.watch(
-                            key, isStrong, waitNanos, () -> exchange.onLoop(this::readAgain));
-            long timer =
+        void start(long waitNanos) {
+            deadlineNanos = System.nanoTime() + waitNanos;
+            timer =
                     exchange.context()
                             .setTimer(
                                     Math.max(1, waitNanos / 1_000_000),
@@ -123,16 +132,15 @@ public record Watches(
                                                 isLate = true;
                                                 readAgain();
                                             }));
-            cancel =
-                    () -> {
-                        atReplicas.run();
-                        exchange.context().owner().cancelTimer(timer);
-                    };
             readAgain();
         }
 
         void stop() {
-            cancel.run();
+            isStopped = true;
+            exchange.context().owner().cancelTimer(timer);
+            if (cancelAtReplicas != null) {
+                cancelAtReplicas.run();
+            }
         }
 
         private void readAgain() {
@@ -169,7 +177,22 @@ public record Watches(
                 respond.accept(result);
             } else if (isOutdated) {
                 readAgain();
+            } else if (cancelAtReplicas == null && !isStopped) {
+                awaitChange(result);
             }
+        }
+
+        /** A replica that has just what was read stays silent, so an idle key is not read again. */
+        private void awaitChange(T result) {
+            cancelAtReplicas =
+                    watches.feeds.watch(
+                            key,
+                            isStrong,
+                            result instanceof ReadOutcome.Read found
+                                    ? Stamp.of(key, found.siblings())
+                                    : null,
+                            Math.max(1, deadlineNanos - System.nanoTime()),
+                            () -> exchange.onLoop(this::readAgain));
         }
     }
 }

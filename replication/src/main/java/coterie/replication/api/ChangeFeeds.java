@@ -1,7 +1,9 @@
 package coterie.replication.api;
 
 import coterie.ring.Key;
+import coterie.storage.Stamp;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The change feeds of buckets, and watches of single keys. Thread-safe, in the same way as {@link
@@ -12,8 +14,11 @@ public interface ChangeFeeds {
     Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener);
 
     /**
-     * Signals that a key should be read again: when each replica first responds, and whenever the
-     * key changes on one. The key needs no feed.
+     * Signals that a key should be read again: when a replica first responds with another stamp
+     * than the known one, and whenever the key changes on a replica. The key needs no feed.
+     *
+     * @param known the stamp of what the caller has read, or null if it cannot tell
      */
-    Runnable watch(Key key, boolean isStrong, long waitNanos, Runnable signal);
+    Runnable watch(
+            Key key, boolean isStrong, @Nullable Stamp known, long waitNanos, Runnable signal);
 }

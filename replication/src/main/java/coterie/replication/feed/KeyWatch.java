@@ -20,15 +20,22 @@ public final class KeyWatch extends Operation<Void> {
 
     private final Key key;
     private final boolean isStrong;
+    private final @Nullable Stamp read;
     private final Runnable signal;
     private final Set<NodeId> replicas = new TreeSet<>();
 
     /** May be called on any thread. */
     public KeyWatch(
-            ShardContext shard, Key key, boolean isStrong, long waitNanos, Runnable signal) {
+            ShardContext shard,
+            Key key,
+            boolean isStrong,
+            @Nullable Stamp read,
+            long waitNanos,
+            Runnable signal) {
         super(shard, waitNanos, _ -> {});
         this.key = key;
         this.isStrong = isStrong;
+        this.read = read;
         this.signal = signal;
     }
 
@@ -48,7 +55,7 @@ public final class KeyWatch extends Operation<Void> {
                 FeedSources.primaries(
                         shard().rings().topology(), shard().rings().partitionOf(key), factors)) {
             if (replicas.add(replica)) {
-                await(replica, null);
+                await(replica, read);
             }
         }
     }

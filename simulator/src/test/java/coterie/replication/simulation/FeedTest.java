@@ -27,6 +27,7 @@ import coterie.replication.register.Condition;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ChangeFilter;
+import coterie.storage.Stamp;
 import coterie.storage.core.SimulatedDisk;
 import coterie.storage.table.ShardTable;
 import coterie.storage.version.CausalContext;
@@ -424,7 +425,7 @@ class FeedTest {
         FeedConsumer consumer = consumer(false);
         Node node = nodes.node(3);
         int[] signals = {0};
-        var _ = node.watch(KEY, false, 50_000 * Scenario.MILLIS, () -> signals[0]++);
+        var _ = node.watch(KEY, false, null, 50_000 * Scenario.MILLIS, () -> signals[0]++);
         nodes.pass(500);
         int sent = wires.feedMessages;
         signals[0] = 0;
@@ -439,5 +440,34 @@ class FeedTest {
         nodes.pass(100);
         assertThat(signals[0]).isEqualTo(3);
         assertThat(consumer.copy).containsOnlyKeys(KEY);
+    }
+
+    @Test
+    void aWatchSignalsOnlyForReplicasThatDifferFromWhatWasRead() {
+        int[] signals = {0, 0};
+        nodes.pass(500);
+        var _ =
+                nodes.node(3)
+                        .watch(
+                                KEY,
+                                false,
+                                Stamp.NONE,
+                                50_000 * Scenario.MILLIS,
+                                () -> signals[0]++);
+        nodes.pass(500);
+        assertThat(signals[0]).isZero();
+
+        nodes.put(0, value("v"), null, 3);
+        var _ =
+                nodes.node(3)
+                        .watch(
+                                KEY,
+                                false,
+                                Stamp.NONE,
+                                50_000 * Scenario.MILLIS,
+                                () -> signals[1]++);
+        nodes.pass(500);
+
+        assertThat(signals).containsExactly(3, 3);
     }
 }

@@ -18,7 +18,9 @@ import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -35,6 +37,7 @@ public final class ChangeIndex {
     private final Partitioner partitioner;
     private final DotSource positions;
     private final long run;
+    private final Map<String, Boolean> hasFeed = new HashMap<>();
     private boolean hasRun;
 
     /**
@@ -57,10 +60,14 @@ public final class ChangeIndex {
 
     /** Moves the key's row to the end, if its bucket has a feed. */
     public void move(Key key, boolean ofCells, Stamp stamp) {
-        ChangeRows.Feed feed = reader.feed(key.bucket());
-        if (feed != null && feed.id() != 0) {
+        if (hasFeed.computeIfAbsent(key.bucket(), this::readsFeed)) {
             append(key, ofCells, stamp);
         }
+    }
+
+    private boolean readsFeed(String bucket) {
+        ChangeRows.Feed feed = reader.feed(bucket);
+        return feed != null && feed.id() != 0;
     }
 
     private void append(Key key, boolean ofCells, Stamp stamp) {
@@ -122,6 +129,7 @@ public final class ChangeIndex {
 
     /** Returns whether no further step is needed. */
     public boolean apply(IndexStep step) {
+        hasFeed.remove(step.bucket());
         if (step.feedId() == 0) {
             return clear(step.bucket());
         }
