@@ -5,8 +5,12 @@ import coterie.http.document.ClusterDocument;
 import coterie.http.document.ClusterDocument.Member;
 import coterie.http.document.ClusterDocument.Transfer;
 import coterie.http.document.NodeDocument;
+import java.time.Duration;
 import java.util.ArrayList;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
 import picocli.CommandLine.Command;
 
 @Command(
@@ -18,6 +22,8 @@ import picocli.CommandLine.Command;
         footer = "coterie status --url http://127.0.0.1:8102",
         mixinStandardHelpOptions = true)
 final class StatusCommand extends DocumentCommand<ClusterDocument> {
+
+    private static final Duration FORECAST_INTERVAL = Duration.ofSeconds(1);
 
     StatusCommand() {
         super("/v1/cluster", ClusterDocument.class);
@@ -43,7 +49,23 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 .forEach(console::line);
         change(cluster).forEach(console::line);
         console.line("");
-        debt(cluster).lines().forEach(console::line);
+        Map<String, NodeDocument> reports = reports(cluster);
+        long reportedNanos = System.nanoTime();
+        backlog(cluster, reports).lines().forEach(console::line);
+        forecast(cluster, reports, reportedNanos).forEach(console::line);
+    }
+
+    /** Asks a second time only if there is something to repair. */
+    private List<String> forecast(
+            ClusterDocument cluster, Map<String, NodeDocument> reports, long reportedNanos) {
+        List<RepairForecast.Backlog> earlier = RepairForecast.backlogs(cluster, reports);
+        if (earlier.isEmpty()) {
+            return List.of();
+        }
+        LockSupport.parkNanos(FORECAST_INTERVAL.toNanos());
+        List<RepairForecast.Backlog> later = RepairForecast.backlogs(cluster, reports(cluster));
+        return RepairForecast.lines(
+                earlier, later, Duration.ofNanos(System.nanoTime() - reportedNanos));
     }
 
     /** The verdict, then its causes with what to do about each. */
@@ -91,22 +113,35 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
         return lines;
     }
 
-    private ReplicationBacklog debt(ClusterDocument cluster) {
-        ApiClient any = client();
-        ReplicationBacklog debt = new ReplicationBacklog();
+    private static ReplicationBacklog backlog(
+            ClusterDocument cluster, Map<String, NodeDocument> reports) {
+        ReplicationBacklog backlog = new ReplicationBacklog();
         for (Member member : cluster.members()) {
-            String id = member.id();
+            NodeDocument report = reports.get(member.id());
+            if (report == null) {
+                backlog.addSilent(member.id());
+            } else {
+                backlog.add(member.id(), report);
+            }
+        }
+        return backlog;
+    }
+
+    /** The reports of the members that respond. */
+    private Map<String, NodeDocument> reports(ClusterDocument cluster) {
+        ApiClient any = client();
+        Map<String, NodeDocument> reports = new LinkedHashMap<>();
+        for (Member member : cluster.members()) {
             String address = member.http();
             try {
                 if (member.reachable() && address != null) {
-                    debt.add(id, any.at(address).get("/v1/node").as(NodeDocument.class));
-                } else {
-                    debt.addSilent(id);
+                    reports.put(
+                            member.id(), any.at(address).get("/v1/node").as(NodeDocument.class));
                 }
-            } catch (UnreachableException | ProblemException e) {
-                debt.addSilent(id);
+            } catch (UnreachableException | ProblemException _) {
+                // It is shown as silent.
             }
         }
-        return debt;
+        return reports;
     }
 }

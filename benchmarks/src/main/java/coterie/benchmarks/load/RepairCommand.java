@@ -28,7 +28,7 @@ import picocli.CommandLine.Option;
                     + " ratio is relative to the previous quiet run, and shows the noise.",
             "'server µs' is the CPU time of the whole cluster per successful operation, including"
                     + " repair. 'at work' is the share of the measured time in which repair was"
-                    + " running."
+                    + " running, and 'work s' is that time in seconds."
         },
         footer = "coterie bench repair --work HANDOFF")
 public final class RepairCommand extends BenchmarkCommand {
@@ -49,7 +49,8 @@ public final class RepairCommand extends BenchmarkCommand {
             paramLabel = "SECONDS",
             defaultValue = "8",
             description =
-                    "How long clients write at full speed while the target of the hints is down."
+                    "How long clients write, at --rate or else at full speed, while the target of the"
+                            + " hints is down."
                             + " Default: ${DEFAULT-VALUE}.")
     private double awaySeconds;
 
@@ -165,7 +166,7 @@ public final class RepairCommand extends BenchmarkCommand {
                             Mix.W,
                             KeyDistribution.Name.uniform,
                             variant.clients(),
-                            0,
+                            variant.rate(),
                             variant.quorums());
             RunResult _ = loadRun(plan.lasting(Duration.ZERO, away), writes).measure(0);
         }

@@ -63,6 +63,11 @@ record RepairImpact(List<Run> runs) {
         compare(table, "write p99 ms", "%.2f", run -> run.millis(ClientOperation.Kind.WRITE, 99));
         out.println();
         table.column("at work", 7, "%.0f%%", work -> 100 * meanShare(work))
+                .column(
+                        "work s",
+                        8,
+                        "%.1f",
+                        work -> of(work).median(run -> run.seen().share() * run.result().seconds()))
                 .column("hints", 9, "%,d", work -> of(work).sum(run -> run.seen().hints()))
                 .column("rounds", 8, "%,d", work -> of(work).sum(run -> run.seen().rounds()))
                 .column(

@@ -110,23 +110,33 @@ record Testbed(
 
     /** A load on keys that nobody has written. */
     Case load(SystemUnderTest subject, String bucket, int keys, int valueBytes, Variant variant) {
+        return load(subject, bucket, keys, valueBytes, variant, true);
+    }
+
+    Case load(
+            SystemUnderTest subject,
+            String bucket,
+            int keys,
+            int valueBytes,
+            Variant variant,
+            boolean sharesContexts) {
         LoadBenchmark bench =
-                new LoadBenchmark(plan(bucket, keys, valueBytes, scale.measured()), progress);
+                new LoadBenchmark(plan(bucket, keys, valueBytes, sharesContexts), progress);
         return new Case(
                 bench, new LoadBenchmark.Trial(variant, subject, new Contexts(keys, CONTEXTS)));
     }
 
-    private LoadPlan plan(String bucket, int keys, int valueBytes, Duration measured) {
+    private LoadPlan plan(String bucket, int keys, int valueBytes, boolean sharesContexts) {
         return new LoadPlan(
                 bucket,
                 keys,
                 valueBytes,
                 scale.warmup(),
-                measured,
+                scale.measured(),
                 scale.runs(),
                 TIMEOUT,
                 1,
-                true,
+                sharesContexts,
                 CONTEXTS,
                 seed);
     }

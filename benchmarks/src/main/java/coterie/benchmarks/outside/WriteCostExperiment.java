@@ -8,8 +8,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Measures writes without reads in buckets with different properties. With siblings, concurrent
- * writes of popular keys accumulate.
+ * Measures writes without reads in buckets with different properties. Each client sends its own
+ * last context, so a popular key has up to one sibling for each client.
  */
 final class WriteCostExperiment {
 
@@ -28,7 +28,13 @@ final class WriteCostExperiment {
             for (String bucket : List.of("last-write-wins", "siblings", "feed")) {
                 Variant writes = ground.closed(bucket, Mix.W, 2, 2);
                 cases.add(
-                        ground.load(cluster.subject(), bucket, keys, Testbed.VALUE_BYTES, writes)
+                        ground.load(
+                                        cluster.subject(),
+                                        bucket,
+                                        keys,
+                                        Testbed.VALUE_BYTES,
+                                        writes,
+                                        false)
                                 .loaded());
             }
             ground.heat(cases);

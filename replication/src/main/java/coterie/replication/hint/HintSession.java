@@ -43,9 +43,9 @@ import org.jspecify.annotations.Nullable;
 final class HintSession extends DeliveryOperation<Boolean> {
 
     /** The most hints, and bytes of them, that are read ahead. */
-    static final int PAGE_HINTS = 256;
+    static final int PAGE_HINTS = 1_024;
 
-    static final long PAGE_BYTES = 1L << 20;
+    static final long PAGE_BYTES = 2L << 20;
 
     /** After which a session ends; the next one goes on. */
     static final long LONGEST_NANOS = 10_000_000_000L;

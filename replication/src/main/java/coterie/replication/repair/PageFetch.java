@@ -2,6 +2,7 @@ package coterie.replication.repair;
 
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.DeliveryOperation;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
@@ -73,7 +74,11 @@ public final class PageFetch extends DeliveryOperation<PageFetch> {
 
     /** Pays for it, and goes on when the budget allows. */
     public void pay(Runnable next) {
-        shard().environment().after(keys == 0 ? 0 : shard().budget().spendOnWrite(costBytes), next);
+        BackgroundBudget budget = shard().budget();
+        shard().environment()
+                .after(
+                        keys == 0 ? 0 : budget.spend(budget.transferCostBytes(keys, costBytes)),
+                        next);
     }
 
     public void start() {

@@ -167,7 +167,7 @@ final class TransferSource {
         later(
                 from,
                 new RepairReply.Records(fetch.id(), shard.epoch(), copies, resumeAfter),
-                costBytes);
+                shard.budget().transferCostBytes(copies.size(), costBytes));
     }
 
     private void later(NodeId to, PeerReply reply, long costBytes) {

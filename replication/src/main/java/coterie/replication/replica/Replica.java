@@ -87,6 +87,7 @@ public final class Replica {
         if (rejection != null) {
             reject(from, request, rejection);
         } else if (primary == null || primary.equals(shard.self())) {
+            shard.budget().clientWrote(request.record().siblings().sizeBytes());
             Merge merge = new Merge(request.record(), false);
             Slot slot = new Slot.Own(request.key());
             store(from, slot, merge, request.timeoutMillis(), outcome -> stored(request, outcome));

@@ -194,6 +194,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         answer = store.answer();
         record = store.record();
         hold(record.siblings().sizeBytes());
+        shard().budget().clientWrote(record.siblings().sizeBytes());
         List<Target> others = round.awaited();
         others.remove(self);
         sendTo(others);

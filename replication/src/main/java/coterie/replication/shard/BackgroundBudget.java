@@ -3,20 +3,17 @@ package coterie.replication.shard;
 import coterie.ring.Key;
 import coterie.storage.Page;
 import coterie.storage.Scan;
-import java.util.Arrays;
 
 /**
  * An adaptive rate limit, in bytes per second, on one shard's background work: hint delivery,
  * anti-entropy repair, tree rebuilds and scrubbing.
  *
- * <p>It is a token bucket whose rate follows client latency. Each second, the 99th percentile is
- * compared with its baseline. If it has risen, the rate is halved, and otherwise it grows by a step
- * (additive increase, multiplicative decrease, as in Chiu and Jain, 1989). The rate has a floor, so
- * that pending work eventually completes.
+ * <p>It is a token bucket whose rate is adjusted each second. Without clients it is practically
+ * unlimited. With clients it is halved if their latency has risen, and otherwise grows while work
+ * is waiting (as in Chiu and Jain, 1989).
  *
- * <p>When clients saturate the CPU, tail latency says little, because background work then reduces
- * their throughput instead. At {@link #BUSY_REQUESTS_PER_SECOND} and above, the rate therefore
- * stays at the floor.
+ * <p>Latency alone could starve repair. So while records wait to be written, the rate stays above
+ * the cost of the clients' own writes, and a backlog shrinks faster than it has grown.
  *
  * <p>A caller may overdraw the bucket once, and is told how long to wait before it continues. So no
  * unit of work is too large for the bucket.
@@ -29,21 +26,30 @@ public final class BackgroundBudget {
     /** As many requests of clients a second leave a shard no CPU time to spare. */
     static final int BUSY_REQUESTS_PER_SECOND = 500;
 
-    /**
-     * What a write costs beside its bytes, in bytes that take as long to read: it waits for the
-     * disk, and copies pages. With it a busy node's floor comes to some 300 small writes a second.
-     */
+    /** The cost of a write beside its bytes, in bytes that take as long to read. */
     static final long WRITE_BYTES = 12L << 10;
 
-    /** Above this rate the budget of a shard never rises. */
-    static final long CEILING_BYTES_PER_SECOND = 128L << 20;
+    /** The same for a record of a transferred page, whose neighbours share LMDB's pages. */
+    static final long TRANSFER_BYTES = 2L << 10;
 
-    static final long STEP_BYTES_PER_SECOND = 4L << 20;
+    /** Above this rate the budget of a shard never rises. */
+    static final long CEILING_BYTES_PER_SECOND = 4L << 30;
+
+    /** How many times as fast as the clients' writes a backlog is worked off, at least. */
+    static final double LEAD = 1.5;
+
+    /** The rate at the start, and the least with a backlog, as a multiple of the floor. */
+    static final int USUAL_FLOORS = 4;
+
+    static final double GROWTH = 1.25;
 
     /**
      * Writes that have to wait do so for this long, and then share messages, wake-ups and syncs.
      */
-    static final long MIN_WAIT_NANOS = 100_000_000L;
+    static final long MIN_WAIT_NANOS = 20_000_000L;
+
+    /** An adaptive rate is saved up for this part of a second, because clients feel bursts. */
+    private static final double BURST_SECONDS = 0.1;
 
     private static final long PAGES_PER_SECOND = 64;
     private static final long MAX_PAGE_BYTES = 1L << 20;
@@ -53,27 +59,19 @@ public final class BackgroundBudget {
 
     private static final long SECOND_NANOS = 1_000_000_000L;
 
-    /** As many requests a second say something about a 99th percentile. */
-    private static final int FEWEST_REQUESTS = 50;
-
-    private static final double TOLERATED_FACTOR = 1.25;
-    private static final long TOLERATED_NANOS = 1_000_000;
-
-    /** By how much calm may grow in a second, so that one lucky second is forgotten in time. */
-    private static final double FORGETTING = 1.02;
-
-    private static final int BUCKETS = 256;
-
-    /** Buckets for each doubling of the time. */
-    private static final int RESOLUTION = 4;
-
     private final Environment environment;
     private final boolean isFixed;
     private final long floor;
-    private final int[] requests = new int[BUCKETS];
-    private int requestCount;
+    private final ClientLatency latency = new ClientLatency();
     private boolean isBusy;
-    private double calmNanos = Double.MAX_VALUE;
+
+    // Counted since the last adjustment.
+    private int requests;
+    private long clientWriteBytes;
+    private long spentBytes;
+    private boolean hasWaited;
+    private boolean hasBacklog;
+
     private volatile double bytesPerSecond;
     private double tokens;
     private long filledNanos;
@@ -87,16 +85,27 @@ public final class BackgroundBudget {
         this.environment = environment;
         this.isFixed = fixedBytesPerSecond > 0;
         this.floor = NODE_FLOOR_BYTES_PER_SECOND / shards;
-        this.bytesPerSecond = isFixed ? fixedBytesPerSecond : 4.0 * floor;
+        this.bytesPerSecond = isFixed ? fixedBytesPerSecond : USUAL_FLOORS * floor;
         this.filledNanos = environment.nanos();
         this.judgedNanos = filledNanos;
     }
 
     /** A client's request has taken so long. */
     public void requestTook(long nanos) {
-        requests[bucketOf(nanos)]++;
-        requestCount++;
+        latency.add(nanos);
+        requests++;
         judge();
+    }
+
+    /** This shard stores a client's write of so many bytes, as its coordinator or as a replica. */
+    public void clientWrote(long bytes) {
+        clientWriteBytes += bytes + WRITE_BYTES;
+    }
+
+    /** The cost of sending or storing a page of records, which is part of a backlog. */
+    public long transferCostBytes(int records, long bytes) {
+        hasBacklog |= records > 0;
+        return isFixed ? bytes : bytes + records * TRANSFER_BYTES;
     }
 
     /**
@@ -105,6 +114,7 @@ public final class BackgroundBudget {
      * @return as {@link #spend}
      */
     public long spendOnWrite(long bytes) {
+        hasBacklog = true;
         long waitNanos = spend(isFixed ? bytes : bytes + WRITE_BYTES);
         return waitNanos == 0 ? 0 : Math.max(MIN_WAIT_NANOS, waitNanos);
     }
@@ -119,10 +129,12 @@ public final class BackgroundBudget {
         long now = environment.nanos();
         tokens =
                 Math.min(
-                        bytesPerSecond,
+                        isFixed ? bytesPerSecond : bytesPerSecond * BURST_SECONDS,
                         tokens + bytesPerSecond * (now - filledNanos) / SECOND_NANOS);
         filledNanos = now;
         tokens -= bytes;
+        spentBytes += bytes;
+        hasWaited |= tokens < 0;
         return tokens >= 0 ? 0 : (long) (-tokens / bytesPerSecond * SECOND_NANOS);
     }
 
@@ -174,41 +186,29 @@ public final class BackgroundBudget {
             return;
         }
         judgedNanos = now;
-        isBusy = (double) requestCount * SECOND_NANOS / judged >= BUSY_REQUESTS_PER_SECOND;
+        double seconds = (double) judged / SECOND_NANOS;
+        isBusy = requests / seconds >= BUSY_REQUESTS_PER_SECOND;
         if (!isFixed) {
-            adapt();
+            bytesPerSecond = Math.min(CEILING_BYTES_PER_SECOND, nextRate(seconds));
         }
-        Arrays.fill(requests, 0);
-        requestCount = 0;
+        requests = 0;
+        clientWriteBytes = 0;
+        spentBytes = 0;
+        hasWaited = false;
+        hasBacklog = false;
     }
 
-    private void adapt() {
-        boolean disturbed = false;
-        if (requestCount >= FEWEST_REQUESTS) {
-            double p99 = percentile();
-            calmNanos = Math.min(p99, calmNanos * FORGETTING);
-            disturbed = p99 > calmNanos * TOLERATED_FACTOR + TOLERATED_NANOS;
+    private double nextRate(double seconds) {
+        if (requests == 0 && clientWriteBytes == 0) {
+            return CEILING_BYTES_PER_SECOND;
         }
-        double eased = Math.min(CEILING_BYTES_PER_SECOND, bytesPerSecond + STEP_BYTES_PER_SECOND);
-        double wanted = disturbed ? bytesPerSecond / 2 : eased;
-        bytesPerSecond = isBusy ? (double) floor : Math.max((double) floor, wanted);
-    }
-
-    private double percentile() {
-        long above = requestCount / 100;
-        for (int bucket = BUCKETS - 1; bucket > 0; bucket--) {
-            above -= requests[bucket];
-            if (above < 0) {
-                return Math.pow(2, (double) bucket / RESOLUTION);
-            }
-        }
-        return 1;
-    }
-
-    private static int bucketOf(long nanos) {
-        long time = Math.max(1, nanos);
-        int exponent = Long.SIZE - 1 - Long.numberOfLeadingZeros(time);
-        int fraction = (int) (((time - (1L << exponent)) * RESOLUTION) >>> exponent);
-        return Math.min(BUCKETS - 1, exponent * RESOLUTION + fraction);
+        double usual = USUAL_FLOORS * floor;
+        double spent = spentBytes / seconds;
+        // A rate that was not used up has not been tested against latency.
+        double tested = hasWaited ? bytesPerSecond : Math.min(bytesPerSecond, spent);
+        double wanted =
+                latency.hasRisen(spent <= usual) ? tested / 2 : Math.max(usual, tested * GROWTH);
+        double least = hasBacklog ? Math.max(usual, LEAD * clientWriteBytes / seconds) : floor;
+        return Math.max(least, wanted);
     }
 }

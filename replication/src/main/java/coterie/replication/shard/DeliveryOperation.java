@@ -21,7 +21,7 @@ import java.util.function.Consumer;
 public abstract class DeliveryOperation<T> extends Operation<T> {
 
     /** The most records in progress. */
-    public static final int WINDOW = 32;
+    public static final int WINDOW = 128;
 
     private static final UpdateOutcome OVERLOADED =
             new UpdateOutcome.Rejected(UpdateOutcome.Cause.OVERLOADED);

@@ -11,6 +11,8 @@ class BackgroundBudgetTest {
     private static final long SECOND = 1_000_000_000L;
     private static final long MILLIS = 1_000_000L;
     private static final int REQUESTS = 400;
+    private static final long USUAL =
+            BackgroundBudget.USUAL_FLOORS * BackgroundBudget.NODE_FLOOR_BYTES_PER_SECOND;
 
     private final VirtualTime time = new VirtualTime();
     private final Environment clock = new FakeEnvironment(time);
@@ -36,7 +38,7 @@ class BackgroundBudgetTest {
             waits += wait > 0 ? 1 : 0;
             time.advance(wait);
         }
-        assertThat(waits).isBetween(99, 101);
+        assertThat(waits).isBetween(495, 505);
         assertThat(clock.nanos())
                 .isBetween(10 * SECOND, 10 * SECOND + BackgroundBudget.MIN_WAIT_NANOS);
     }
@@ -68,24 +70,36 @@ class BackgroundBudgetTest {
     }
 
     @Test
-    void growsWhileClientsFeelNothing() {
+    void growsWhileWorkWaitsAndClientsFeelNothing() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
-        long before = budget.bytesPerSecond();
         second(budget, 2 * MILLIS);
-        second(budget, 2 * MILLIS);
-        assertThat(budget.bytesPerSecond())
-                .isEqualTo(before + 2 * BackgroundBudget.STEP_BYTES_PER_SECOND);
+        for (int i = 0; i < 10; i++) {
+            busySecond(budget, 2 * MILLIS);
+        }
+        assertThat(budget.bytesPerSecond()).isGreaterThan(8 * USUAL);
+    }
+
+    @Test
+    void doesNotGrowWithoutWork() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
+        for (int i = 0; i < 10; i++) {
+            second(budget, 2 * MILLIS);
+        }
+        assertThat(budget.bytesPerSecond()).isEqualTo(USUAL);
     }
 
     @Test
     void isHalvedEachSecondThatClientsFeelItAndNeverFallsBelowItsFloor() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         second(budget, 2 * MILLIS);
+        busySecond(budget, 2 * MILLIS);
         long calm = budget.bytesPerSecond();
-        second(budget, 20 * MILLIS);
+
+        busySecond(budget, 20 * MILLIS);
         assertThat(budget.bytesPerSecond()).isEqualTo(calm / 2);
-        for (int i = 0; i < 20; i++) {
-            second(budget, 200 * MILLIS);
+
+        for (int i = 0; i < 3; i++) {
+            busySecond(budget, 200 * MILLIS);
         }
         assertThat(budget.bytesPerSecond()).isEqualTo(BackgroundBudget.NODE_FLOOR_BYTES_PER_SECOND);
     }
@@ -94,25 +108,38 @@ class BackgroundBudgetTest {
     void aFewRequestsSayNothing() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         second(budget, 2 * MILLIS);
-        long calm = budget.bytesPerSecond();
-        budget.requestTook(900 * MILLIS);
-        time.advance(SECOND);
-        budget.spend(0);
-        assertThat(budget.bytesPerSecond()).isGreaterThan(calm);
+        budget.spend(USUAL);
+        second(budget, 900 * MILLIS, 1);
+        assertThat(budget.bytesPerSecond()).isGreaterThan(USUAL);
     }
 
     @Test
-    void isAtItsFloorWhileClientsKeepTheShardBusy() {
-        BackgroundBudget budget = new BackgroundBudget(clock, 0, 2);
+    void aBacklogIsWorkedOffFasterThanClientsWriteHoweverSlowTheyAre() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         second(budget, 2 * MILLIS);
-        second(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
-        long floor = BackgroundBudget.NODE_FLOOR_BYTES_PER_SECOND / 2;
-        assertThat(budget.bytesPerSecond()).isEqualTo(floor);
+        int writesPerSecond = 5_000;
+        int delivered = 0;
+        for (int second = 0; second < 20; second++) {
+            for (int i = 0; i < writesPerSecond; i++) {
+                budget.clientWrote(1_024);
+                budget.requestTook(900 * MILLIS);
+            }
+            for (long end = time.nanos() + SECOND; time.nanos() < end; delivered++) {
+                time.advance(budget.spendOnWrite(1_024));
+            }
+        }
         assertThat(budget.isBusy()).isTrue();
+        assertThat(delivered).isBetween(20 * writesPerSecond * 5 / 4, 20 * writesPerSecond * 2);
+    }
+
+    @Test
+    void isAtItsCeilingUntilClientsCome() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
+        second(budget, 0, 0);
+        assertThat(budget.bytesPerSecond()).isEqualTo(BackgroundBudget.CEILING_BYTES_PER_SECOND);
+
         second(budget, 2 * MILLIS);
-        assertThat(budget.isBusy()).isFalse();
-        assertThat(budget.bytesPerSecond())
-                .isEqualTo(floor + BackgroundBudget.STEP_BYTES_PER_SECOND);
+        assertThat(budget.bytesPerSecond()).isEqualTo(USUAL);
     }
 
     @Test
@@ -131,10 +158,17 @@ class BackgroundBudgetTest {
     @Test
     void neverRisesAboveItsCeiling() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
+        second(budget, 2 * MILLIS);
         for (int i = 0; i < 100; i++) {
-            second(budget, 2 * MILLIS);
+            busySecond(budget, 2 * MILLIS);
         }
         assertThat(budget.bytesPerSecond()).isEqualTo(BackgroundBudget.CEILING_BYTES_PER_SECOND);
+    }
+
+    /** A second in which background work uses the whole budget. */
+    private void busySecond(BackgroundBudget budget, long nanos) {
+        budget.spend(budget.bytesPerSecond());
+        second(budget, nanos);
     }
 
     /** A second in which requests take so long, with a few that are slower. */
