@@ -135,9 +135,9 @@ public interface StorageEngine {
      * A node of a partition's Merkle trees as the last commit left it, never what is not yet
      * committed. Hints are in no tree.
      *
-     * <p>The trees of a shard that was not shut down in order, and of a partition where a record
-     * was found damaged, are not trusted until {@link #rehash} has gone through whatever is in
-     * doubt.
+     * <p>The trees of a shard that started without a usable checkpoint, and of a partition where a
+     * record was found damaged, are not trusted until {@link #rehash} has gone through whatever is
+     * in doubt.
      *
      * @throws IllegalArgumentException if there is no such node
      */

@@ -84,7 +84,6 @@ public abstract class StorageTreeContract {
                 heard.add(probe.send(key("k" + random.nextInt(30)), anyUpdate(random)));
             }
             heard.forEach(probe::outcome);
-            trees.rehashEverything();
             trees.checkAgainstScans();
             switch (random.nextInt(4)) {
                 case 0 -> harness.restart();
@@ -110,38 +109,39 @@ public abstract class StorageTreeContract {
     }
 
     @Test
-    void aCleanRestartKeepsTheTreesAndTheFirstCommitAfterItMakesThemWorthNothingToACrash() {
+    void restartsAndCrashesKeepTheTreesInAnyOrder() {
         writeAll(100);
         harness.restart();
         trees.checkAgainstScans();
+        harness.crash();
+        trees.checkAgainstScans();
 
         probe.store(KEY, write(null, "after the restart"));
+        harness.crash();
         trees.checkAgainstScans();
         harness.crash();
-        assertThat(trees.isTrusted(PARTITION)).isFalse();
-        harness.crash();
-        assertThat(trees.isTrusted(PARTITION)).isFalse();
-        harness.restart();
-        assertThat(trees.isTrusted(PARTITION)).as("an order of its own makes no trust").isFalse();
-
-        trees.rehashEverything();
         trees.checkAgainstScans();
     }
 
     @Test
-    void aCrashRightAfterACleanRestartRevivesNoOldTree() {
-        writeAll(20);
+    void distrustThatWasSavedOutlastsACrash() {
+        writeAll(100);
+        distrust();
         harness.restart();
         harness.crash();
         assertThat(trees.isTrusted(PARTITION)).isFalse();
         trees.rehashEverything();
         trees.checkAgainstScans();
+    }
+
+    private void distrust() {
+        var _ = trees.rehash(new Rehash(PARTITION, 0, LAST_LEAF, true, 1, 1));
     }
 
     @Test
     void whatIsTrustedInPartIsSoAfterACleanRestart() {
         writeAll(100);
-        harness.crash();
+        distrust();
         Rehash half = new Rehash(PARTITION, 0, LAST_LEAF / 2, false, Rehash.MAX_RECORDS, 1 << 20);
         assertThat(trees.rehash(half).untrusted()).isZero();
         assertThat(trees.isTrusted(PARTITION)).isFalse();
@@ -156,7 +156,7 @@ public abstract class StorageTreeContract {
     @Test
     void aStepOfARehashIsBoundedAndUpdatesBetweenTwoStepsAreCounted() {
         writeAll(200);
-        harness.crash();
+        distrust();
         long of = probe.scanAll(PARTITION, 1_000, Long.MAX_VALUE).size();
         Rehash step = new Rehash(PARTITION, 0, LAST_LEAF, false, 7, Rehash.MAX_BYTES);
         SplittableRandom random = new SplittableRandom(9);

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Recomputes leaves of this shard's Merkle trees from the stored records: whole partitions after an
- * unclean start, and single leaves that do not match their records.
+ * Recomputes leaves of this shard's Merkle trees from the stored records: whole partitions after a
+ * start without a checkpoint, and single leaves that do not match their records.
  *
  * <p>It rebuilds one partition at a time, in steps of at most {@value Rehash#MAX_RECORDS} records
  * and within the background budget. The store stays available, but the partition's trees are

@@ -222,6 +222,11 @@ public final class SimulatedDisk {
         return had;
     }
 
+    /** Loses the saved Merkle trees, so that the next start has to rebuild them. */
+    public void loseTrees() {
+        table(ShardTable.TREES).clear();
+    }
+
     // What an engine stands on
 
     Engine.Disk opened(StorageSettings settings) {

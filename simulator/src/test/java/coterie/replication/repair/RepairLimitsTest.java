@@ -144,6 +144,7 @@ class RepairLimitsTest {
         Key key = ShardFixture.key(0);
         stage.store(stage.one(), key, ShardFixture.written(1));
         stage.store(stage.two(), key, ShardFixture.written(1));
+        stage.diskOfOne().loseTrees();
         stage.restartOne();
         PartitionId partition = stage.ring().partitioner().of(key);
         List<RepairSession.Result> results = new ArrayList<>();

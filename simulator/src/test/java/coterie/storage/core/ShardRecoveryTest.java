@@ -3,15 +3,19 @@ package coterie.storage.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.ring.PartitionId;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Segment;
+import coterie.storage.merkle.TreeQuery;
+import coterie.storage.merkle.TreeView;
 import coterie.storage.table.ShardTable;
 import coterie.storage.version.Content;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.BeforeEach;
@@ -30,6 +34,7 @@ class ShardRecoveryTest {
                     new EngineHarness.Bounds(KEYS, 1L << 30, 0), Durability.SYNC, MEMORY_BYTES, 1);
     private int durable;
     private int commits;
+    private TreeUpdater trees;
     private long maxLogBytes = Long.MAX_VALUE;
 
     /** Tables that take so many commits, and none while the log takes all room. */
@@ -111,15 +116,18 @@ class ShardRecoveryTest {
         commits = 0;
         Engine.Disk disk = disk();
         System.Logger log = System.getLogger("test");
-        return new CommitLogReplay(
+        CommitLogReplay replay =
+                new CommitLogReplay(
                         new Tables(new Mortal(disk.tables(), maxCommits), log),
                         CommitLog.open(disk.log()),
                         disk.space(),
                         EngineHarness.PARTITIONER,
                         memoryBytes,
                         new KeyedHash(1),
-                        log)
-                .recover();
+                        log);
+        ShardState state = replay.recover();
+        trees = replay.trees();
+        return state;
     }
 
     @Test
@@ -142,6 +150,13 @@ class ShardRecoveryTest {
 
         assertThat(recover(memoryBytes, Integer.MAX_VALUE).startedEmpty()).isFalse();
         assertThat(shard.disk().table(ShardTable.RECORDS)).hasSize(KEYS);
+        for (PartitionId partition : EngineHarness.PARTITIONER.all()) {
+            List<TreeView> beforeCrash = new ArrayList<>();
+            shard.engine().tree(TreeQuery.root(partition, 1), beforeCrash::add);
+            shard.runUntil(() -> !beforeCrash.isEmpty());
+            assertThat(trees.view(TreeQuery.root(partition, 1), beforeCrash.getFirst().commit()))
+                    .isEqualTo(beforeCrash.getFirst());
+        }
         shard.disk().checkRecovered();
     }
 
@@ -171,7 +186,7 @@ class ShardRecoveryTest {
 
     @Test
     void aLogThatIsLostAfterOneHasBegunIsMissed() throws IOException {
-        assertThatThrownBy(() -> recover(MEMORY_BYTES, 1)).isInstanceOf(IOException.class);
+        assertThatThrownBy(() -> recover(MEMORY_BYTES, 2)).isInstanceOf(IOException.class);
         for (Segment segment : disk().log().open()) {
             segment.delete();
         }

@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
+import coterie.ring.property.Gen;
+import coterie.ring.property.Property;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.EngineHarness;
 import coterie.storage.EngineProbe;
+import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
 import coterie.storage.StoredRecord;
 import coterie.storage.UpdateOutcome;
@@ -22,7 +25,10 @@ import coterie.storage.version.Content;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.NavigableMap;
 import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
 import org.junit.jupiter.api.Test;
 
 final class ShardTreesTest {
@@ -106,11 +112,95 @@ final class ShardTreesTest {
     }
 
     @Test
-    void nothingIsLeftOfStoredTreesOnceTheShardIsOpen() {
+    void afterACrashAtAnyStepTheTreesAreTrustedAndThoseOfTheRecords() {
+        Property.forAll(
+                60,
+                Gen.longs(),
+                seed -> {
+                    SplittableRandom random = new SplittableRandom(seed);
+                    Durability durability =
+                            random.nextBoolean() ? Durability.SYNC : Durability.ASYNC;
+                    shard =
+                            new SimulatedHarness(
+                                    EngineHarness.Bounds.WIDE, durability, 16 << 10, seed);
+                    for (int crash = 0; crash < 4; crash++) {
+                        writeAndStep(random);
+                        shard.crash();
+                        assertThat(root().trusted()).isTrue();
+                        assertThat(root().own()).isEqualTo(sumOfTable());
+                    }
+                });
+    }
+
+    @Test
+    void aCheckpointWithoutRoomIsMadeUpForByTheNext() {
         write("v");
-        shard.restart();
-        assertThat(shard.disk().table(ShardTable.TREES)).isEmpty();
+        shard.disk().limitTransactions(0);
+        shard.disk().fill(false);
+        shard.drain();
+        shard.runUntil(() -> shard.disk().tooLarge() > 0);
+        shard.disk().limitTransactions(Long.MAX_VALUE);
+        shard.disk().mend();
+        flush();
+
+        shard.engine().change(new PendingRepairChange.AcknowledgeStart(List.of()), shard::drain);
+        shard.runUntil(() -> !shard.engine().startedEmpty());
+        flush();
+        shard.crash();
+
         assertThat(root().trusted()).isTrue();
+        assertThat(root().own()).isEqualTo(stored());
+    }
+
+    @Test
+    void aCheckpointThatTheTablesHavePassedIsNotUsed() {
+        NavigableMap<byte[], byte[]> old = new TreeMap<>(shard.disk().table(ShardTable.TREES));
+        write("v");
+        flush();
+        shard.disk().table(ShardTable.TREES).putAll(old);
+        shard.crash();
+
+        assertThat(root().trusted()).isFalse();
+    }
+
+    private void flush() {
+        try (Engine.Flush flush = ((Engine) shard.engine()).flush()) {
+            shard.runUntil(flush::isDone);
+        }
+    }
+
+    private void writeAndStep(SplittableRandom random) {
+        for (int i = random.nextInt(400); i > 0; i--) {
+            Content content = new Content("a/b", new byte[random.nextInt(2_000)]);
+            shard.engine()
+                    .update(
+                            EngineProbe.key("k" + random.nextInt(40)),
+                            new CoordinatedWrite(
+                                    null,
+                                    content,
+                                    1_000,
+                                    random.nextInt(1, 4),
+                                    EngineProbe.LIMITS,
+                                    true),
+                            _ -> {});
+            for (int steps = random.nextInt(6); steps > 0; steps--) {
+                boolean _ = shard.step();
+            }
+        }
+    }
+
+    private VersionDigest sumOfTable() {
+        VersionDigest sum = VersionDigest.NONE;
+        for (int i = 0; i < 40; i++) {
+            Key key = EngineProbe.key("k" + i);
+            List<RecordLookup> heard = new ArrayList<>();
+            shard.engine().read(key, heard::add);
+            if (PARTITIONER.of(key).equals(PARTITION)
+                    && heard.getFirst() instanceof RecordLookup.Found(StoredRecord record)) {
+                sum = sum.plus(VersionDigest.of(key, record.siblings(), record.copies()));
+            }
+        }
+        return sum;
     }
 
     @Test

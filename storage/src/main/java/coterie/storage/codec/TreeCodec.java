@@ -12,8 +12,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * Encodes and decodes a partition's Merkle trees as a clean shutdown stores them, in format 1. Only
- * the leaves are stored, because the inner nodes are their sums.
+ * Encodes and decodes a partition's Merkle trees as they are saved, in format 1. Only the leaves
+ * are stored, because the inner nodes are their sums.
  *
  * <pre>
  * u8      format, 1

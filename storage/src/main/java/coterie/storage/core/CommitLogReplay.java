@@ -32,6 +32,7 @@ final class CommitLogReplay {
     private final System.Logger reports;
     private final long memoryBytes;
     private final KeyedHash hash;
+    private final TreeRecovery trees;
     private Memtable rows;
 
     /**
@@ -55,6 +56,7 @@ final class CommitLogReplay {
         this.reports = reports;
         this.memoryBytes = memoryBytes;
         this.hash = hash;
+        this.trees = new TreeRecovery(tables, partitioner, reports);
         this.rows = new Memtable(hash);
     }
 
@@ -66,14 +68,27 @@ final class CommitLogReplay {
     ShardState recover() throws IOException {
         ShardState stored = tables.readState();
         if (stored != null && stored.clean()) {
+            trees.afterShutdown(stored);
             return stored;
         }
         Tail tail = stored == null ? log.latest() : log.tail(stored.run(), stored.commits());
+        tail.sync();
+        if (stored != null) {
+            trees.afterCrash(stored, tail);
+        }
         ShardState last = replay(tail, stored);
         if (stored != null && last != null) {
+            if (last.run() != stored.run()) {
+                trees.discard();
+            }
             return last;
         }
         return hasCells() ? commit(last, fromScratch(last), true) : fromScratch(last);
+    }
+
+    /** The Merkle trees, after {@link #recover}. */
+    TreeUpdater trees() {
+        return trees.trees();
     }
 
     private boolean hasCells() {
@@ -101,7 +116,6 @@ final class CommitLogReplay {
     private @Nullable ShardState replay(Tail tail, @Nullable ShardState stored) throws IOException {
         ShardState last = stored;
         boolean damaged = tail.isDamaged();
-        tail.sync();
         for (long number : tail.numbers()) {
             try {
                 last = LogEntry.decode(tail.read(number), rows::put);

@@ -92,27 +92,21 @@ public final class Engine implements StorageEngine {
         long run = host.random().nextLong();
         KeyedHash hash = new KeyedHash(run);
         long memoryBytes = settings.overlayBytes();
-        ShardState found =
+        CommitLogReplay replay =
                 new CommitLogReplay(
-                                tables,
-                                log,
-                                disk.space(),
-                                partitioner,
-                                memoryBytes,
-                                hash,
-                                host.log())
-                        .recover();
+                        tables, log, disk.space(), partitioner, memoryBytes, hash, host.log());
+        ShardState found = replay.recover();
         recoveredPosition = found.commits();
         dots = new DotSequence(found, run, host.random());
-        ShardTrees trees = ShardTrees.load(tables, partitioner, found, host);
+        ShardTrees trees = new ShardTrees(tables, partitioner, replay.trees(), host);
         ShardState opened = dots.next(false, null);
-        tables.begin(opened);
+        trees.begin(opened);
         dots.committed(opened);
         log.begin(run);
         long records = tables.fill(Reader.WRITER).records();
         layers = new WriteBuffers(settings.durability() == Durability.ASYNC, records, hash);
         room = new DiskSpaceGuard(tables, disk.space(), settings.map().maxBytes(), host);
-        drain = new Flusher(tables, log, layers, room, host, opened.commits(), memoryBytes);
+        drain = new Flusher(tables, log, layers, trees, room, host, opened.commits(), memoryBytes);
         groups = new GroupCommit(tables, log, layers, drain, dots, trees, host);
         applier = new Applier(tables, dots, partitioner, settings, host);
         queue = new UpdateQueue(settings.queue(), host::wakeWriterSoon);

@@ -41,6 +41,7 @@ final class Flusher {
     private final Tables tables;
     private final CommitLog log;
     private final WriteBuffers layers;
+    private final ShardTrees trees;
     private final FlushTrigger backlog;
     private final DiskSpaceGuard room;
     private final EngineRuntime host;
@@ -58,6 +59,7 @@ final class Flusher {
             Tables tables,
             CommitLog log,
             WriteBuffers layers,
+            ShardTrees trees,
             DiskSpaceGuard room,
             EngineRuntime host,
             long commits,
@@ -70,6 +72,7 @@ final class Flusher {
         this.log = log;
         this.layers = layers;
         this.backlog = new FlushTrigger(layers, overlayBytes, host.random());
+        this.trees = trees;
         this.room = room;
         this.host = host;
     }
@@ -80,6 +83,12 @@ final class Flusher {
         private final ShardState state;
         private final boolean isHurried;
         private final long begunNanos = host.nanos();
+
+        /**
+         * Goes with the first piece, and is given up if that fails, which may be for lack of room.
+         */
+        private @Nullable TreeCheckpoint checkpoint;
+
         private Memtable.@Nullable Batch batch;
         private int stored;
         private boolean hasFailed;
@@ -88,6 +97,7 @@ final class Flusher {
             this.frozen = frozen;
             this.isHurried = isHurried;
             this.state = state;
+            this.checkpoint = trees.checkpoint(state);
         }
 
         /** How long the next piece has time. Only between two pieces. */
@@ -108,7 +118,15 @@ final class Flusher {
             int end = flushes.get() > 0 ? rows.size() : pieceEnd(rows, share);
             boolean isLast = end == rows.size();
             int from = stored;
-            Consumer<Transaction> piece = transaction -> rows.store(from, end, transaction);
+            TreeCheckpoint unsaved = checkpoint;
+            checkpoint = null;
+            Consumer<Transaction> piece =
+                    transaction -> {
+                        if (unsaved != null) {
+                            unsaved.save(transaction);
+                        }
+                        rows.store(from, end, transaction);
+                    };
             isPartial = stored > 0 || !isLast;
             if (isLast) {
                 tables.commit(piece, state);
@@ -263,6 +281,9 @@ final class Flusher {
             generation = null;
             layers.thaw();
             commits = ending.state.commits();
+            if (!ending.hasFailed) {
+                trees.saved();
+            }
             log.release(commits);
         }
         return null;

@@ -135,18 +135,9 @@ final class GroupCommit {
         }
     }
 
-    /**
-     * The last commit of a clean shutdown: without the trees where there is no room for them, since
-     * they can be computed again.
-     */
+    /** The last commit of a clean shutdown. */
     void end() throws IOException {
-        ShardState state = dots.next(true, null);
-        try {
-            tables.end(state, trees.rows(state.commits()));
-        } catch (IOException e) {
-            host.log().log(System.Logger.Level.WARNING, "the trees could not be stored", e);
-            tables.commitState(state);
-        }
+        trees.end(dots.next(true, null));
     }
 
     /** See {@link CommitLog#shrink}. */

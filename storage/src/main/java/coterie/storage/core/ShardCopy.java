@@ -39,7 +39,8 @@ public final class ShardCopy {
     public static void write(SortedTables.View view, OutputStream stream) throws IOException {
         DataOutputStream out = new DataOutputStream(new BufferedOutputStream(stream));
         byte[] piece = new byte[8_192];
-        for (ShardTable table : ShardTable.values()) {
+        // A restored shard computes its trees from the records that it really has.
+        for (ShardTable table : EnumSet.complementOf(EnumSet.of(ShardTable.TREES))) {
             try (SortedTables.Cursor cursor = view.cursor(table)) {
                 for (boolean found = cursor.seek(new byte[1]); found; found = cursor.next()) {
                     ByteBuffer key = cursor.key();

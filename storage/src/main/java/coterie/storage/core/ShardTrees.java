@@ -5,23 +5,15 @@ import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Page;
 import coterie.storage.Scan;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
-import coterie.storage.codec.TreeCodec;
-import coterie.storage.codec.TreeCodec.Dated;
-import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.UpdateQueue.TreeTask;
 import coterie.storage.merkle.Rehash;
 import coterie.storage.merkle.TreeView;
-import java.nio.ByteBuffer;
-import java.util.Arrays;
-import java.util.SortedMap;
-import java.util.TreeMap;
+import java.io.IOException;
+import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Loads, stores and queries the Merkle trees of one shard. Only the writer calls it, between
+ * Updates, checkpoints and queries the Merkle trees of one shard. Only the writer calls it, between
  * commits, so the trees always reflect the last commit and need no lock.
  */
 final class ShardTrees {
@@ -34,44 +26,14 @@ final class ShardTrees {
     private final EngineRuntime host;
     private final TreeUpdater upkeep;
 
-    private ShardTrees(
-            Tables tables, Partitioner partitioner, TreeUpdater upkeep, EngineRuntime host) {
+    /** False while the saved trees lack a change, so that the next checkpoint has to save all. */
+    private boolean isSaved;
+
+    ShardTrees(Tables tables, Partitioner partitioner, TreeUpdater upkeep, EngineRuntime host) {
         this.tables = tables;
         this.partitioner = partitioner;
         this.upkeep = upkeep;
         this.host = host;
-    }
-
-    /**
-     * The trees after a start: trusted where the shutdown before it was clean and stored them, or
-     * where there are no records.
-     *
-     * @param found the state that the start found
-     */
-    static ShardTrees load(
-            Tables tables, Partitioner partitioner, ShardState found, EngineRuntime host) {
-        boolean empty = tables.fill(Reader.WRITER).records() == 0;
-        TreeUpdater upkeep = new TreeUpdater(partitioner, empty);
-        ShardTrees trees = new ShardTrees(tables, partitioner, upkeep, host);
-        if (found.clean()) {
-            tables.readTrees().forEach((key, row) -> trees.load(key, row, found.commits()));
-        }
-        return trees;
-    }
-
-    /** What cannot be read is computed again, as after a crash. */
-    private void load(byte[] key, ByteBuffer row, long commits) {
-        try {
-            int partition = new Input(key).u16();
-            Dated stored = TreeCodec.decode(row);
-            if (stored.commit() != commits
-                    || partition >= partitioner.partitions()
-                    || !upkeep.restore(PartitionId.of(partition), stored.image())) {
-                throw new MalformedException("trees of another commit or another shape");
-            }
-        } catch (MalformedException e) {
-            host.log().log(System.Logger.Level.WARNING, "the saved Merkle trees cannot be used", e);
-        }
     }
 
     /** The group is synced. */
@@ -119,21 +81,43 @@ final class ShardTrees {
     }
 
     /**
-     * What a clean shutdown stores.
+     * The trees that the last saved checkpoint lacks.
      *
-     * @param commit the number of its commit
+     * @param state as of the last commit
      */
-    SortedMap<byte[], byte[]> rows(long commit) {
+    TreeCheckpoint checkpoint(ShardState state) {
         tables.reports().drain(upkeep);
-        SortedMap<byte[], byte[]> rows = new TreeMap<>(Arrays::compareUnsigned);
-        for (PartitionId partition : partitioner.all()) {
-            Output key = new Output();
-            key.u16(partition.value());
-            Output row = new Output();
-            TreeCodec.encode(row, new Dated(commit, upkeep.image(partition)));
-            rows.put(key.toBytes(), row.toBytes());
+        List<PartitionId> changed = upkeep.takeChanged();
+        List<PartitionId> unsaved = isSaved ? changed : partitioner.all();
+        isSaved = false;
+        return TreeCheckpoint.of(upkeep, unsaved, state);
+    }
+
+    /** The last checkpoint is in the tables. */
+    void saved() {
+        isSaved = true;
+    }
+
+    /** The first commit after a start. The trees are left out if there is no room for them. */
+    void begin(ShardState state) throws IOException {
+        try {
+            tables.replaceTrees(state, checkpoint(state)::save);
+            saved();
+        } catch (IOException e) {
+            host.log().log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
+            tables.replaceTrees(state, _ -> {});
         }
-        return rows;
+    }
+
+    /** The last commit of a clean shutdown, likewise. */
+    void end(ShardState state) throws IOException {
+        isSaved = false;
+        try {
+            tables.replaceTrees(state, checkpoint(state)::saveTrees);
+        } catch (IOException e) {
+            host.log().log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
+            tables.replaceTrees(state, _ -> {});
+        }
     }
 
     private Page<Scan.Entry, Key> read(Scan scan, OverlayStack synced) {

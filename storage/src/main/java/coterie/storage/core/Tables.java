@@ -66,7 +66,7 @@ final class Tables {
         }
     }
 
-    /** The rows of the trees, as the last clean shutdown stored them. */
+    /** The rows of the trees, as they were last saved. */
     SortedMap<byte[], ByteBuffer> readTrees() {
         SortedMap<byte[], ByteBuffer> rows = new TreeMap<>(Arrays::compareUnsigned);
         try (ReadView view = writing.renew()) {
@@ -84,26 +84,19 @@ final class Tables {
         return rows;
     }
 
-    /**
-     * The first commit after a start: from now on what the trees were before it counts for nothing,
-     * so that no crash can bring it back.
-     */
-    void begin(ShardState state) throws IOException {
+    /** The first commit after a start, or the last one of a clean shutdown. */
+    void replaceTrees(ShardState state, Consumer<Transaction> trees) throws IOException {
         write(
                 state,
                 transaction -> {
                     transaction.clear(ShardTable.TREES);
                     transaction.remove(ShardTable.SHARD, UNFINISHED_KEY);
+                    trees.accept(transaction);
                 });
     }
 
-    /** The last commit of a clean shutdown. */
-    void end(ShardState state, SortedMap<byte[], byte[]> treeRows) throws IOException {
-        write(
-                state,
-                transaction ->
-                        treeRows.forEach(
-                                (key, row) -> put(transaction, ShardTable.TREES, key, row)));
+    void commitTrees(TreeCheckpoint checkpoint) throws IOException {
+        sorted.commit(checkpoint::save);
     }
 
     /** Stores the last rows of a batch, and the state. */

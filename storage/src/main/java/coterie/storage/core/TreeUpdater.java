@@ -16,6 +16,7 @@ import coterie.storage.merkle.TreeImage;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.TreeView;
+import java.util.List;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
@@ -66,8 +67,15 @@ public final class TreeUpdater {
             @Nullable TreeContribution before,
             boolean damaged,
             @Nullable StoredRecord after) {
-        TreeContribution now = after == null ? null : counted(key, after);
-        forest.apply(new RecordChange(partitioner.of(key), key, before, now, damaged));
+        replaced(key, before, damaged, after == null ? null : counted(key, after));
+    }
+
+    void replaced(
+            Key key,
+            @Nullable TreeContribution before,
+            boolean damaged,
+            @Nullable TreeContribution after) {
+        forest.apply(new RecordChange(partitioner.of(key), key, before, after, damaged));
     }
 
     /** Somebody met a record that failed its checksum. */
@@ -162,13 +170,18 @@ public final class TreeUpdater {
         }
     }
 
-    /** The trees of a partition, for a clean shutdown to store. */
+    /** See {@link Forest#takeChanged}. */
+    public List<PartitionId> takeChanged() {
+        return forest.takeChanged();
+    }
+
+    /** The trees of a partition, to be saved. */
     public TreeImage image(PartitionId partition) {
         return forest.image(partition);
     }
 
     /**
-     * The trees of a partition as the clean shutdown right before this start stored them.
+     * The trees of a partition as they were saved.
      *
      * @return whether they are of this shape
      */

@@ -40,6 +40,10 @@ final class WriteBatch implements Overlay {
      */
     record Before(@Nullable TreeContribution counted, boolean damaged) {
 
+        static Before of(Key key, RecordLookup held) {
+            return new Before(TreeUpdater.counted(key, held), held instanceof RecordLookup.Damaged);
+        }
+
         boolean isThere() {
             return counted != null || damaged;
         }
@@ -83,12 +87,7 @@ final class WriteBatch implements Overlay {
      */
     void put(Key key, byte[] recordKey, @Nullable StoredRecord record, RecordLookup held) {
         Entry earlier = records.get(recordKey);
-        Before before =
-                earlier != null
-                        ? earlier.before()
-                        : new Before(
-                                TreeUpdater.counted(key, held),
-                                held instanceof RecordLookup.Damaged);
+        Before before = earlier != null ? earlier.before() : Before.of(key, held);
         Entry entry = new Entry(key, recordKey, record, before);
         records.put(recordKey, entry);
         surplus += entry.surplus() - (earlier == null ? 0 : earlier.surplus());

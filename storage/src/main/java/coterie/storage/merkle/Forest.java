@@ -3,6 +3,7 @@ package coterie.storage.merkle;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
@@ -21,6 +22,7 @@ public final class Forest {
     private final TreeShape shape;
     private final boolean trusted;
     private final @Nullable PartitionTrees[] partitions;
+    private final BitSet changed = new BitSet();
 
     /**
      * The trees of no records.
@@ -47,6 +49,18 @@ public final class Forest {
         return trees;
     }
 
+    private PartitionTrees changing(PartitionId partition) {
+        changed.set(partition.value());
+        return of(partition);
+    }
+
+    /** The partitions whose trees may have changed since the last call. */
+    public List<PartitionId> takeChanged() {
+        List<PartitionId> taken = changed.stream().mapToObj(PartitionId::of).toList();
+        changed.clear();
+        return taken;
+    }
+
     /** Whether every leaf of the partition is that of the stored records. */
     public boolean isTrusted(PartitionId partition) {
         PartitionTrees trees = partitions[partition.value()];
@@ -55,23 +69,23 @@ public final class Forest {
 
     /** A record was changed by a commit. */
     public void apply(RecordChange change) {
-        of(change.partition()).apply(change);
+        changing(change.partition()).apply(change);
     }
 
     /** A record failed its checksum: its leaf can be that of the stored records no more. */
     public void damaged(PartitionId partition, Key key) {
-        of(partition).damaged(key);
+        changing(partition).damaged(key);
     }
 
     /** Forgets what all of a range of leaves counted. */
     public void distrust(PartitionId partition, int firstLeaf, int lastLeaf) {
-        of(partition).distrust(firstLeaf, lastLeaf);
+        changing(partition).distrust(firstLeaf, lastLeaf);
     }
 
     /** Forgets all, for everything must be computed again. */
     public void distrustAll() {
         for (PartitionId partition : shape.partitioner().all()) {
-            of(partition).distrust(0, shape.leaves() - 1);
+            changing(partition).distrust(0, shape.leaves() - 1);
         }
     }
 
@@ -95,12 +109,12 @@ public final class Forest {
      */
     public void count(
             PartitionId partition, LeafRange stretch, Key key, @Nullable TreeContribution counted) {
-        of(partition).count(stretch, key, counted);
+        changing(partition).count(stretch, key, counted);
     }
 
     /** The stretch has no more records: its leaves are trusted. */
     public void end(PartitionId partition, LeafRange stretch) {
-        of(partition).end(stretch);
+        changing(partition).end(stretch);
     }
 
     /**
@@ -123,12 +137,12 @@ public final class Forest {
         return new TreeView(commit, trees.isTrusted(), own, children);
     }
 
-    /** The partition's trees for a clean shutdown. */
+    /** The partition's trees, to be saved. */
     public TreeImage image(PartitionId partition) {
         return of(partition).image();
     }
 
-    /** The partition's trees as the clean shutdown before this start left them. */
+    /** The partition's trees as they were saved. */
     public void restore(PartitionId partition, TreeImage image) {
         if (image.leaves() != shape.leaves()) {
             throw new IllegalArgumentException("trees of " + image.leaves() + " leaves");

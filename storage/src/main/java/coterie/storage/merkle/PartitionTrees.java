@@ -180,6 +180,11 @@ final class PartitionTrees {
         for (int copies = 1; copies < byCopies.length; copies++) {
             MerkleTree tree = byCopies[copies];
             for (int leaf = 0; tree != null && leaf < shape.leaves(); leaf++) {
+                if (leaf % TreeShape.FAN_OUT == 0
+                        && tree.digest(shape.depth() - 1, leaf / TreeShape.FAN_OUT).isNone()) {
+                    leaf += TreeShape.FAN_OUT - 1;
+                    continue;
+                }
                 VersionDigest digest = tree.digest(shape.depth(), leaf);
                 if (!again.get(leaf) && !digest.isNone()) {
                     digests.add(new TreeImage.LeafDigest(copies, leaf, digest));

@@ -4,7 +4,7 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A snapshot of one partition's Merkle trees, as a clean shutdown stores it.
+ * A snapshot of one partition's Merkle trees, as it is saved.
  *
  * @param leaves the number of leaves per tree
  * @param untrusted the leaves that must be recomputed

@@ -21,7 +21,7 @@ public enum ShardTable {
     OWED(5, "owed"),
     /** What the shard knows of itself, in a single row. */
     SHARD(6, "shard"),
-    /** By partition, the Merkle trees as a clean shutdown left them. */
+    /** By partition, the Merkle trees at the last checkpoint or clean shutdown. */
     TREES(7, "trees"),
     /** By partition that partition's own cell, and by record key the cell under the key. */
     CELLS(8, "cells"),

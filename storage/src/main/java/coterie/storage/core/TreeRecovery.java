@@ -1,0 +1,148 @@
+package coterie.storage.core;
+
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
+import coterie.storage.RecordLookup;
+import coterie.storage.codec.Input;
+import coterie.storage.codec.MalformedException;
+import coterie.storage.codec.RecordCodec;
+import coterie.storage.codec.TreeCodec;
+import coterie.storage.core.SortedTables.Reader;
+import coterie.storage.core.TreeCheckpoint.Mark;
+import coterie.storage.core.WriteBatch.Before;
+import coterie.storage.log.Tail;
+import coterie.storage.table.ShardTable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.AbstractMap.SimpleEntry;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.function.LongPredicate;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Restores a shard's Merkle trees when it opens: from a clean shutdown, or from the last {@link
+ * TreeCheckpoint} and the commit log. The work grows with the log, and not with the store.
+ */
+final class TreeRecovery {
+
+    private final Tables tables;
+    private final Partitioner partitioner;
+    private final System.Logger log;
+    private @Nullable TreeUpdater trees;
+
+    TreeRecovery(Tables tables, Partitioner partitioner, System.Logger log) {
+        this.tables = tables;
+        this.partitioner = partitioner;
+        this.log = log;
+    }
+
+    /** The trees of the recovered tables. Those that could not be restored are not trusted. */
+    TreeUpdater trees() {
+        boolean isEmpty = tables.fill(Reader.WRITER).records() == 0;
+        return trees == null || isEmpty ? new TreeUpdater(partitioner, isEmpty) : trees;
+    }
+
+    void afterShutdown(ShardState stored) {
+        trees = load(tables.readTrees(), commit -> commit == stored.commits());
+    }
+
+    /** To be called before any entry of the log is replayed into the tables. */
+    void afterCrash(ShardState stored, Tail tail) throws IOException {
+        SortedMap<byte[], ByteBuffer> rows = tables.readTrees();
+        Mark mark = Mark.decode(rows.get(TreeCheckpoint.MARK_KEY));
+        if (mark == null
+                || mark.run() != stored.run()
+                || mark.commit() < Math.max(stored.commits(), tables.readUnfinished())
+                || tail.isDamaged()) {
+            return;
+        }
+        TreeUpdater loaded = load(rows, commit -> commit <= mark.commit());
+        ShardState last;
+        try {
+            last = follow(loaded, mark.commit(), stored, tail);
+        } catch (MalformedException _) {
+            return; // the replay reports it
+        }
+        if (last.commits() > mark.commit()) {
+            save(TreeCheckpoint.of(loaded, loaded.takeChanged(), last));
+        }
+        trees = last.commits() >= mark.commit() ? loaded : null;
+    }
+
+    /** The replay has found the log incomplete. */
+    void discard() {
+        trees = null;
+    }
+
+    private TreeUpdater load(SortedMap<byte[], ByteBuffer> rows, LongPredicate isCurrent) {
+        TreeUpdater loaded = new TreeUpdater(partitioner, false);
+        rows.remove(TreeCheckpoint.MARK_KEY);
+        rows.forEach((key, row) -> {
+            try {
+                int partition = new Input(key).u16();
+                TreeCodec.Dated saved = TreeCodec.decode(row);
+                if (!isCurrent.test(saved.commit())
+                        || partition >= partitioner.partitions()
+                        || !loaded.restore(PartitionId.of(partition), saved.image())) {
+                    throw new MalformedException("trees of another commit or another shape");
+                }
+            } catch (MalformedException e) {
+                log.log(System.Logger.Level.WARNING, "the saved Merkle trees cannot be used", e);
+            }
+        });
+        return loaded;
+    }
+
+    /** Applies the entries after the checkpoint, and returns the state after the last entry. */
+    private ShardState follow(TreeUpdater updated, long checkpoint, ShardState stored, Tail tail)
+            throws IOException, MalformedException {
+        Map<Key, Before> logged = new HashMap<>();
+        ShardState last = stored;
+        try (ReadView view = tables.writing().renew()) {
+            for (long number : tail.numbers()) {
+                List<Map.Entry<byte[], @Nullable ByteBuffer>> records = new ArrayList<>();
+                last =
+                        LogEntry.decode(
+                                tail.read(number),
+                                (table, key, value) -> {
+                                    if (table == ShardTable.RECORDS) {
+                                        records.add(new SimpleEntry<>(key, value));
+                                    }
+                                });
+                for (Map.Entry<byte[], @Nullable ByteBuffer> record : records) {
+                    Key key = ReadView.keyOf(record.getKey());
+                    ByteBuffer row = record.getValue();
+                    Before after =
+                            Before.of(
+                                    key,
+                                    row == null
+                                            ? RecordLookup.Missing.MISSING
+                                            : new RecordLookup.Found(RecordCodec.decode(row)));
+                    Before before = logged.put(key, after);
+                    if (number > checkpoint) {
+                        before =
+                                before == null
+                                        ? Before.of(key, view.record(record.getKey()))
+                                        : before;
+                        updated.replaced(key, before.counted(), before.damaged(), after.counted());
+                    }
+                }
+            }
+        }
+        return last;
+    }
+
+    /** Keeps the trees valid if the replay is cut short by another crash. */
+    private void save(TreeCheckpoint checkpoint) {
+        try {
+            tables.commitTrees(checkpoint);
+        } catch (IOException e) {
+            log.log(System.Logger.Level.WARNING, "the Merkle trees could not be saved", e);
+        }
+    }
+}
