@@ -20,7 +20,13 @@ public sealed interface Slot {
         @Override
         public boolean takes(Update update) {
             return switch (update) {
-                case CoordinatedWrite _, Merge _, Purge _, FreeExpired _, DropRecord _ -> true;
+                case CoordinatedWrite _,
+                        Merge _,
+                        MergeDelta _,
+                        Purge _,
+                        FreeExpired _,
+                        DropRecord _ ->
+                        true;
                 case StoreHint _,
                         StoreWriteAsHint _,
                         RemoveDeliveredHint _,
@@ -49,7 +55,7 @@ public sealed interface Slot {
                         MarkHintExpirable _,
                         DiscardCorruptHint _ ->
                         true;
-                case Merge _, Purge _, FreeExpired _, DropRecord _ -> false;
+                case Merge _, MergeDelta _, Purge _, FreeExpired _, DropRecord _ -> false;
             };
         }
     }

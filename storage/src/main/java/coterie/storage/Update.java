@@ -12,6 +12,7 @@ import org.jspecify.annotations.Nullable;
 public sealed interface Update
         permits CoordinatedWrite,
                 Merge,
+                MergeDelta,
                 Purge,
                 FreeExpired,
                 DropRecord,

@@ -6,6 +6,7 @@ import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.message.ReplicateDelta;
 import coterie.simulator.Frames;
 import coterie.simulator.Network;
 import coterie.simulator.VirtualTime;
@@ -57,6 +58,7 @@ final class CountingTransport {
             case PeerRequest.Read _,
                     PeerReply.ReadReply _,
                     PeerRequest.Replicate _,
+                    ReplicateDelta _,
                     PeerReply.Stored _ ->
                     RepairTraffic.OBJECTS;
             default -> throw new IllegalStateException("no part of an exchange: " + message);

@@ -79,6 +79,7 @@ public final class MessageCodec {
         return switch (kind) {
             case PeerRequest.Read.KIND -> PeerRequest.Read.decode(id, epoch, in);
             case PeerRequest.Replicate.KIND -> PeerRequest.Replicate.decode(id, epoch, in);
+            case ReplicateDelta.KIND -> ReplicateDelta.decode(id, epoch, in);
             case PeerRequest.ForwardWrite.KIND -> PeerRequest.ForwardWrite.decode(id, epoch, in);
             case PeerRequest.ListKeys.KIND -> PeerRequest.ListKeys.decode(id, epoch, in);
             case PeerRequest.Deliver.KIND -> PeerRequest.Deliver.decode(id, epoch, in);

@@ -73,7 +73,8 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     }
 
     /** A request that stores a record under an ordinary key. */
-    sealed interface Write<R extends PeerReply> extends PeerRequest<R> {
+    sealed interface Write<R extends PeerReply> extends PeerRequest<R>
+            permits Replicate, ReplicateDelta, Deliver, ForwardWrite {
         Key key();
 
         @Override

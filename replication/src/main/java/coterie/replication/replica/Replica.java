@@ -7,14 +7,17 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.ReplicateDelta;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
+import coterie.storage.Change;
 import coterie.storage.Listing;
 import coterie.storage.Merge;
+import coterie.storage.MergeDelta;
 import coterie.storage.RecordLookup;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
@@ -100,6 +103,18 @@ public final class Replica {
         }
     }
 
+    public void replicate(NodeId from, ReplicateDelta request) {
+        Reason rejection = rejection(request.epoch(), request.key(), shard.self());
+        if (rejection != null) {
+            reject(from, request, rejection);
+            return;
+        }
+        MergeDelta merge = new MergeDelta(request.delta(), request.copies());
+        shard.budget().clientWrote(merge.sizeBytes());
+        Slot slot = new Slot.Own(request.key());
+        store(from, slot, merge, request.timeoutMillis(), outcome -> stored(request, outcome));
+    }
+
     /**
      * Why copies of the key are not for the holder, or null if they are. Where the sender goes by
      * another ring, that may be all that is wrong.
@@ -116,7 +131,10 @@ public final class Replica {
         shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));
     }
 
-    private PeerReply stored(PeerRequest.Replicate request, UpdateOutcome outcome) {
+    private PeerReply stored(PeerRequest<?> request, UpdateOutcome outcome) {
+        if (outcome instanceof UpdateOutcome.Durable(Change.Differs _)) {
+            return new PeerReply.Refused(request.id(), shard.epoch(), Reason.UNSUPPORTED);
+        }
         return outcome instanceof UpdateOutcome.Durable
                 ? new PeerReply.Stored(request.id(), shard.epoch())
                 : new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));

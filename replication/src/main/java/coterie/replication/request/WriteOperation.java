@@ -22,6 +22,7 @@ import coterie.storage.UpdateOutcome;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -48,6 +49,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private Round round;
     private CausalContext answer = CausalContext.EMPTY;
     private @Nullable StoredRecord record;
+    private @Nullable SiblingsDelta delta;
     private @Nullable Long latestMillis;
     private boolean isLast;
     private boolean answered;
@@ -195,6 +197,11 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         record = store.record();
         hold(record.siblings().sizeBytes());
         shard().budget().clientWrote(record.siblings().sizeBytes());
+        if (shard().rings().agreed().isUpgraded()) {
+            delta =
+                    SiblingsDelta.of(
+                            record.siblings(), one -> !one.value().equals(request.value()));
+        }
         List<Target> others = round.awaited();
         others.remove(self);
         sendTo(others);
@@ -218,7 +225,11 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         StoredRecord sent = record;
         if (sent != null && !hasEnded()) {
             round = round.with(target, ReplicaState.PENDING);
-            replicate(target, sent.shared());
+            if (delta != null && target.isPrimary() && !target.node().equals(shard().self())) {
+                replicate(target, sent.shared(), delta);
+            } else {
+                replicate(target, sent.shared());
+            }
         }
     }
 

@@ -4,6 +4,7 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.ReplicateDelta;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -13,6 +14,7 @@ import coterie.storage.Slot;
 import coterie.storage.StoreHint;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.version.SiblingsDelta;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -59,6 +61,32 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         } else if (!ask(to.node(), id -> replicateRequest(id, to, record), this)) {
             heard(to.node(), ReplicaState.UNREACHABLE);
         }
+    }
+
+    /** Sends a delta of the record to another primary, and the record if that does not suffice. */
+    protected final void replicate(Target to, SharedRecord record, SiblingsDelta delta) {
+        tracer().asked(to, "store");
+        call(
+                to.node(),
+                id ->
+                        new ReplicateDelta(
+                                id,
+                                shard().epoch(),
+                                key,
+                                delta,
+                                record.copies(),
+                                remainingMillis()),
+                reply -> answered(to.node(), reply),
+                failure -> {
+                    PeerReply.Refused rejection = failure.rejection();
+                    if (rejection == null) {
+                        failed(to.node(), failure.state());
+                    } else if (rejection.reason() == PeerReply.Reason.UNSUPPORTED) {
+                        replicate(to, record);
+                    } else {
+                        rejected(to.node(), rejection);
+                    }
+                });
     }
 
     private void store(@Nullable NodeId hintFor, SharedRecord record) {

@@ -26,9 +26,11 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 import java.util.random.RandomGenerator.SplittableGenerator;
 
@@ -162,13 +164,21 @@ final class MessageExamples {
                                 : new VersionDigest(random.nextLong(), random.nextLong()));
             }
             case 1 ->
-                    new PeerRequest.Replicate(
-                            id,
-                            epoch,
-                            key,
-                            new SharedRecord(siblings(random), copies),
-                            random.nextBoolean() ? NODES.from(random) : null,
-                            timeoutMillis);
+                    random.nextInt(3) == 0
+                            ? new ReplicateDelta(
+                                    id,
+                                    epoch,
+                                    key,
+                                    delta(siblings(random), random),
+                                    copies,
+                                    timeoutMillis)
+                            : new PeerRequest.Replicate(
+                                    id,
+                                    epoch,
+                                    key,
+                                    new SharedRecord(siblings(random), copies),
+                                    random.nextBoolean() ? NODES.from(random) : null,
+                                    timeoutMillis);
             case 2 ->
                     new PeerRequest.ForwardWrite(
                             id,
@@ -308,5 +318,13 @@ final class MessageExamples {
         return random.nextBoolean()
                 ? new ReplicaCount.Exactly(random.nextInt(1, n + 1))
                 : Gen.oneOf(List.<ReplicaCount>of(ReplicaCount.Word.values())).from(random);
+    }
+
+    private static SiblingsDelta delta(Siblings outline, SplittableGenerator random) {
+        BitSet omitted = new BitSet();
+        for (int i = 0; i < outline.values().size(); i++) {
+            omitted.set(i, random.nextBoolean());
+        }
+        return new SiblingsDelta(outline, omitted);
     }
 }

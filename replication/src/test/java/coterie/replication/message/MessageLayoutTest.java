@@ -28,7 +28,9 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
+import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -91,6 +93,15 @@ class MessageLayoutTest {
         assertLayout(
                 new PeerRequest.Replicate(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), N2, 2_000),
                 "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "01" + "026e32" + SIBLINGS_BYTES);
+        assertLayout(
+                new ReplicateDelta(
+                        ID,
+                        EPOCH,
+                        KEY,
+                        new SiblingsDelta(SIBLINGS, BitSet.valueOf(new byte[] {1})),
+                        3,
+                        2_000),
+                "0b" + HEAD + KEY_BYTES + "03" + "000007d0" + "0101" + SIBLINGS_BYTES);
     }
 
     @Test

@@ -13,6 +13,7 @@ import coterie.storage.FreeExpired;
 import coterie.storage.Hint;
 import coterie.storage.MarkHintExpirable;
 import coterie.storage.Merge;
+import coterie.storage.MergeDelta;
 import coterie.storage.PendingRepair;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
@@ -181,6 +182,7 @@ final class HintChecker {
             case CoordinatedWrite _ -> true;
             case StoreWriteAsHint _,
                     Merge _,
+                    MergeDelta _,
                     Purge _,
                     FreeExpired _,
                     DropRecord _,

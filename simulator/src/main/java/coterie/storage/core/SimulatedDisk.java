@@ -345,12 +345,23 @@ public final class SimulatedDisk {
             state =
                     LogEntry.decode(
                             entry.bytes(),
+                            (key, delta) ->
+                                    Objects.requireNonNull(delta.complete(durableSiblings(key))),
                             (table, key, row) -> {
                                 undo.add(new Before(table, key, durable(table).get(key)));
                                 put(table, key, Row.copyOf(row).value());
                             });
         } catch (MalformedException impossible) {
             throw new IOException(impossible);
+        }
+    }
+
+    private Siblings durableSiblings(byte[] recordKey) {
+        try {
+            byte[] row = Objects.requireNonNull(durable(ShardTable.RECORDS).get(recordKey));
+            return RecordCodec.decode(ByteBuffer.wrap(row)).siblings();
+        } catch (MalformedException impossible) {
+            throw new IllegalStateException(impossible);
         }
     }
 

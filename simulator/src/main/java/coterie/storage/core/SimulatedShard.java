@@ -62,6 +62,7 @@ public final class SimulatedShard implements EngineRuntime {
         } catch (IOException e) {
             throw new UncheckedIOException(e);
         }
+        engine.logDeltas();
         disk.checkRecovered();
     }
 

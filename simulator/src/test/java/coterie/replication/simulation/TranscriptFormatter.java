@@ -16,6 +16,7 @@ import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.message.ReplicateDelta;
 import coterie.replication.message.RingReport;
 import coterie.replication.message.WitnessReply;
 import coterie.replication.message.WitnessRequest;
@@ -55,7 +56,10 @@ final class TranscriptFormatter {
 
     String of(Message message) {
         return switch (message) {
-            case PeerRequest.OfFeed<?> _, PeerReply.ChangePage _, PeerReply.Stamped _ ->
+            case ReplicateDelta _,
+                    PeerRequest.OfFeed<?> _,
+                    PeerReply.ChangePage _,
+                    PeerReply.Stamped _ ->
                     message.getClass().getSimpleName();
             case PeerRequest.Read read ->
                     "Read " + read.key() + (read.withHints() ? ", hints as well" : "");

@@ -224,6 +224,60 @@ class FlusherTest {
         assertThat(logBytesAfterWriting(200, 100_000)).isLessThan(roomBytes / 2);
     }
 
+    private void addSibling(int key, int valueBytes) {
+        List<UpdateOutcome> outcomes = new ArrayList<>();
+        Update write =
+                new CoordinatedWrite(
+                        null,
+                        new Content("a/b", new byte[valueBytes]),
+                        0,
+                        3,
+                        new SiblingLimits(100, 10 << 20));
+        shard.engine().update(EngineProbe.key("k" + key), write, outcomes::add);
+        shard.runUntil(() -> !outcomes.isEmpty());
+        assertThat(outcomes).hasOnlyElementsOfType(UpdateOutcome.Durable.class);
+    }
+
+    @Test
+    void theLogTakesEachSiblingOnce() throws IOException {
+        shard = new SimulatedHarness(new EngineHarness.Bounds(64, 1L << 30, 0));
+        for (int i = 0; i < 20; i++) {
+            addSibling(0, 50_000);
+        }
+
+        assertThat(logBytes()).isLessThan(2 * 20 * 50_000);
+    }
+
+    /** Each start of a simulated shard compares its tables with all that was synced. */
+    @Test
+    void aCrashAtAnyPointOfAFlushRestoresTheOmittedValues() {
+        Property.forAll(
+                40,
+                Gen.longs(),
+                seed -> {
+                    SplittableRandom random = new SplittableRandom(seed);
+                    shard =
+                            new SimulatedHarness(
+                                    EngineHarness.Bounds.WIDE, Durability.SYNC, 16 << 10, seed);
+                    int[] siblings = new int[6];
+                    for (int i = 0; i < 80; i++) {
+                        int key = random.nextInt(siblings.length);
+                        addSibling(key, 300);
+                        siblings[key]++;
+                        if (random.nextInt(10) == 0) {
+                            shard.crash();
+                        }
+                    }
+                    shard.crash();
+                    for (int key = 0; key < siblings.length; key++) {
+                        List<RecordLookup> read = new ArrayList<>();
+                        shard.engine().read(EngineProbe.key("k" + key), read::add);
+                        assertThat(read.getFirst().siblings().sizeBytes())
+                                .isEqualTo(300L * siblings[key]);
+                    }
+                });
+    }
+
     @Test
     void noRecordIsCountedTwiceMeanwhile() {
         drainUpTo(2);

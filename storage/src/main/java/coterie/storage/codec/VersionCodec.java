@@ -6,9 +6,11 @@ import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.BitSet;
 import java.util.List;
 
 /**
@@ -200,5 +202,17 @@ public final class VersionCodec {
         } catch (IllegalArgumentException impossible) {
             throw new MalformedException(String.valueOf(impossible.getMessage()));
         }
+    }
+
+    /** Writes which siblings of a delta are omitted. */
+    public static void encodeOmitted(Output out, SiblingsDelta delta) {
+        byte[] bits = delta.omitted().toByteArray();
+        out.varint(bits.length);
+        out.bytes(bits);
+    }
+
+    /** Reads which siblings of a delta are omitted. */
+    public static BitSet decodeOmitted(Input in) throws MalformedException {
+        return BitSet.valueOf(in.bytes(in.count(1)));
     }
 }

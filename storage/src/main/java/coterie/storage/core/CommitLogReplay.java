@@ -1,20 +1,23 @@
 package coterie.storage.core;
 
 import coterie.ring.Partitioner;
+import coterie.storage.RecordLookup;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Tail;
 import coterie.storage.table.CellRows;
 import coterie.storage.table.ShardTable;
 import coterie.storage.table.SideReader;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import java.io.IOException;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Replays the unflushed part of the commit log into the tables when a shard opens. Each logged row
- * is the complete state of its key, so replay is idempotent, and a crash during replay only repeats
- * work. The rows are buffered in a memtable as they were originally, so that a page is written once
- * for all updates to its keys.
+ * is the complete state of its key, or follows one that is, so replay is idempotent, and a crash
+ * during replay only repeats work. The rows are buffered in a memtable as they were originally, so
+ * that a page is written once for all updates to its keys.
  *
  * <p>An acknowledged entry that cannot be read is corruption. The shard then continues with the
  * readable data, and counts as having possibly lost data until the other replicas have been
@@ -34,6 +37,7 @@ final class CommitLogReplay {
     private final KeyedHash hash;
     private final TreeRecovery trees;
     private Memtable rows;
+    private boolean lacksValues;
 
     /**
      * Opens nothing yet.
@@ -118,7 +122,7 @@ final class CommitLogReplay {
         boolean damaged = tail.isDamaged();
         for (long number : tail.numbers()) {
             try {
-                last = LogEntry.decode(tail.read(number), rows::put);
+                last = LogEntry.decode(tail.read(number), this::complete, rows::put);
             } catch (MalformedException e) {
                 reports.log(System.Logger.Level.ERROR, "entry " + number + " of the log", e);
                 damaged = true;
@@ -127,6 +131,7 @@ final class CommitLogReplay {
                 storeRows(last);
             }
         }
+        damaged |= lacksValues;
         // The last entry may have been cut short by the crash, unless a drain had begun with it.
         damaged |= last != null && last.commits() < tables.readUnfinished();
         if (last == null || (tail.numbers().isEmpty() && !damaged)) {
@@ -143,6 +148,20 @@ final class CommitLogReplay {
                 System.Logger.Level.INFO,
                 "replayed " + tail.numbers().size() + " groups of updates from the commit log");
         return commit(last, damaged ? fromScratch(last) : last, damaged || stored == null);
+    }
+
+    /** The key's previous record was replayed too, unless a part of the log is lost. */
+    private @Nullable Siblings complete(byte[] recordKey, SiblingsDelta delta) {
+        RecordLookup previous = rows.record(recordKey);
+        if (previous == null) {
+            try (ReadView view = tables.writing().renew()) {
+                previous = view.record(recordKey);
+            }
+        }
+        Siblings whole = delta.complete(previous.siblings());
+        boolean isWhole = whole != null && whole.values().size() == delta.outline().values().size();
+        lacksValues |= !isWhole;
+        return isWhole ? whole : null;
     }
 
     /**

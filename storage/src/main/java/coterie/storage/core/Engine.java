@@ -139,6 +139,14 @@ public final class Engine implements StorageEngine {
         }
     }
 
+    /**
+     * From now on the log omits the values that a key already had. Released versions cannot replay
+     * such a log. From any thread.
+     */
+    public void logDeltas() {
+        groups.logDeltas();
+    }
+
     /** For the host. */
     public Writer writer() {
         return writer;

@@ -27,8 +27,10 @@ final class GroupCommit {
     private final DotSequence dots;
     private final ShardTrees trees;
     private final EngineRuntime host;
+
     private volatile SideTableSummary ledger;
     private volatile @Nullable ChangeListener listener;
+    private volatile boolean logsDeltas;
     private @Nullable Draft draft;
 
     GroupCommit(
@@ -56,24 +58,33 @@ final class GroupCommit {
 
     /** Drafts an entry of all that is applied and not yet synced, and finds a place for it. */
     void draft() throws IOException {
-        WriteBatch group = layers.unsynced();
-        ShardState state = dots.next(false, group.changes());
-        Draft drafted = new Draft(state, LogEntry.encode(log.draft(), group, state));
-        place();
-        draft = drafted;
-    }
-
-    /** Where the disk has no room for a longer log, the tables take over what is in it. */
-    private void place() throws IOException {
+        Draft drafted = encode();
         try {
             log.place();
         } catch (IOException e) {
+            // The disk has no room for a longer log, so the tables take over what is in it.
             if (!drain.all(dots.state())) {
                 throw e;
             }
             log.shrink();
+            drafted = encode(); // a delta must not refer to what has left the log
             log.place();
         }
+        draft = drafted;
+    }
+
+    private Draft encode() {
+        WriteBatch group = layers.unsynced();
+        ShardState state = dots.next(false, group.changes());
+        return new Draft(
+                state,
+                LogEntry.encode(
+                        log.draft(), group, state, key -> logsDeltas && layers.isActive(key)));
+    }
+
+    /** See {@link Engine#logDeltas}. */
+    void logDeltas() {
+        logsDeltas = true;
     }
 
     /**

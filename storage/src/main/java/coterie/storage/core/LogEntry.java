@@ -5,8 +5,13 @@ import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.RecordCodec;
+import coterie.storage.codec.VersionCodec;
 import coterie.storage.table.ShardTable;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
 import java.nio.ByteBuffer;
+import java.util.BitSet;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -18,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * u16  bytes of the state, and the state
  * to the end, for each row:
  *   u8   its table: 0 records, 1 listing, 2 hints, 3 hint-order, 4 tombstones, 5 owed, 8 cells,
- *        9 cell-listing, 10 expiries, 11 changes
+ *        9 cell-listing, 10 expiries, 11 changes; or 128, a record without its earlier values
  *   u16  bytes of the key, and the key
  *   u32  bytes of the value, and the value; all bits set where the row is removed
  * </pre>
@@ -27,6 +32,10 @@ final class LogEntry {
 
     private static final int FORMAT = 1;
     private static final int REMOVED = -1;
+    private static final int RECORD_DELTA = 128;
+
+    /** About what a sibling takes beside its value. */
+    private static final int SIBLING_BYTES = 96;
 
     private LogEntry() {}
 
@@ -41,12 +50,23 @@ final class LogEntry {
         void row(ShardTable table, byte[] key, @Nullable ByteBuffer value);
     }
 
+    /** Supplies the values that a record's delta omits. */
+    @FunctionalInterface
+    interface Completion {
+
+        /** The whole siblings, or null to skip the row. */
+        @Nullable Siblings of(byte[] recordKey, SiblingsDelta delta);
+    }
+
     /**
      * Writes an entry, and returns its bytes, which are good for as long as the output's are.
      *
      * <p>The listing index comes first, so that a listing shows whatever a point read has found.
+     *
+     * @param isLogged whether every replay of this entry also replays the key's previous record
      */
-    static ByteBuffer encode(Output out, WriteBatch group, ShardState state) {
+    static ByteBuffer encode(
+            Output out, WriteBatch group, ShardState state, Predicate<byte[]> isLogged) {
         int start = out.size();
         out.u8(FORMAT);
         byte[] bytes = state.encode();
@@ -58,29 +78,48 @@ final class LogEntry {
             if (record == null) {
                 row(out, ShardTable.RECORDS, entry.recordKey(), null);
             } else {
-                key(out, ShardTable.RECORDS, entry.recordKey());
-                int lengthAt = out.size();
-                out.u32(0);
-                RecordCodec.encode(out, record);
-                out.setU32(lengthAt, out.size() - lengthAt - Integer.BYTES);
+                SiblingsDelta delta = entry.delta();
+                record(
+                        out,
+                        entry.recordKey(),
+                        record,
+                        delta != null && isLogged.test(entry.recordKey()) ? delta : null);
             }
         }
         ShardTable.BESIDE.forEach(table -> rows(out, group, table));
         return ByteBuffer.wrap(out.array(), start, out.size() - start);
     }
 
+    private static void record(
+            Output out, byte[] key, StoredRecord record, @Nullable SiblingsDelta delta) {
+        key(out, delta == null ? ShardTable.RECORDS.number() : RECORD_DELTA, key);
+        int lengthAt = out.size();
+        out.u32(0);
+        if (delta == null) {
+            RecordCodec.encode(out, record);
+        } else {
+            VersionCodec.encodeOmitted(out, delta);
+            RecordCodec.encode(out, with(record, delta.outline()));
+        }
+        out.setU32(lengthAt, out.size() - lengthAt - Integer.BYTES);
+    }
+
+    private static StoredRecord with(StoredRecord record, Siblings siblings) {
+        return new StoredRecord(siblings, record.copies(), record.actor(), record.verified());
+    }
+
     private static void rows(Output out, WriteBatch group, ShardTable table) {
         group.rows(table).forEach((key, row) -> row(out, table, key, row.value()));
     }
 
-    private static void key(Output out, ShardTable table, byte[] key) {
-        out.u8(table.number());
+    private static void key(Output out, int table, byte[] key) {
+        out.u8(table);
         out.u16(key.length);
         out.bytes(key);
     }
 
     private static void row(Output out, ShardTable table, byte[] key, byte @Nullable [] value) {
-        key(out, table, key);
+        key(out, table.number(), key);
         out.u32(value == null ? REMOVED : value.length);
         if (value != null) {
             out.bytes(value);
@@ -93,7 +132,8 @@ final class LogEntry {
      * @return the state after it
      * @throws MalformedException if nothing can have written it. Some rows may have been shown then
      */
-    static ShardState decode(ByteBuffer entry, Visitor visitor) throws MalformedException {
+    static ShardState decode(ByteBuffer entry, Completion completion, Visitor visitor)
+            throws MalformedException {
         Input in = new Input(entry);
         int format = in.u8();
         if (format != FORMAT) {
@@ -101,11 +141,33 @@ final class LogEntry {
         }
         ShardState state = ShardState.decode(ByteBuffer.wrap(in.bytes(in.u16())));
         while (in.remaining() > 0) {
-            ShardTable table = ShardTable.logged(in.u8());
+            int table = in.u8();
             byte[] key = in.bytes(in.u16());
             int length = in.u32();
-            visitor.row(table, key, length == REMOVED ? null : in.slice(length));
+            if (table == RECORD_DELTA) {
+                decodeDelta(key, new Input(in.slice(length)), completion, visitor);
+            } else {
+                visitor.row(
+                        ShardTable.logged(table), key, length == REMOVED ? null : in.slice(length));
+            }
         }
         return state;
+    }
+
+    private static void decodeDelta(byte[] key, Input in, Completion completion, Visitor visitor)
+            throws MalformedException {
+        BitSet omitted = VersionCodec.decodeOmitted(in);
+        StoredRecord outline = RecordCodec.decode(in.slice(in.remaining()));
+        if (omitted.length() > outline.siblings().values().size()) {
+            throw new MalformedException("a delta omits a sibling that it does not have");
+        }
+        Siblings whole = completion.of(key, new SiblingsDelta(outline.siblings(), omitted));
+        if (whole != null) {
+            Output row =
+                    new Output(
+                            (int) whole.sizeBytes() + SIBLING_BYTES * (1 + whole.values().size()));
+            RecordCodec.encode(row, with(outline, whole));
+            visitor.row(ShardTable.RECORDS, key, ByteBuffer.wrap(row.array(), 0, row.size()));
+        }
     }
 }

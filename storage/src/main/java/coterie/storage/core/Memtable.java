@@ -14,6 +14,7 @@ import java.util.Arrays;
 import java.util.Collections;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
@@ -41,10 +42,17 @@ final class Memtable implements Overlay {
     }
 
     /** Lays the rows of an entry of the log over those that it has. */
-    void cover(ByteBuffer entry) {
+    void cover(ByteBuffer entry, WriteBatch group) {
         isEmpty = false;
+        // The log holds less of a record than the memory if values were omitted.
+        long mostBytes = overwrittenBytes + entry.remaining();
         try {
-            ShardState _ = LogEntry.decode(entry, this::put);
+            ShardState _ =
+                    LogEntry.decode(
+                            entry,
+                            (key, _) -> Objects.requireNonNull(group.record(key)).siblings(),
+                            this::put);
+            overwrittenBytes = Math.min(overwrittenBytes, mostBytes);
         } catch (MalformedException impossible) {
             throw new IllegalStateException(impossible);
         }
@@ -64,6 +72,10 @@ final class Memtable implements Overlay {
     @Override
     public @Nullable RecordLookup record(byte[] recordKey) {
         return rows(ShardTable.RECORDS).get(recordKey, Memtable::held);
+    }
+
+    boolean hasRecord(byte[] recordKey) {
+        return rows(ShardTable.RECORDS).find(recordKey) != RowArena.NONE;
     }
 
     private static RecordLookup held(@Nullable ByteBuffer value) {

@@ -109,6 +109,7 @@ final class TreeRecovery {
                 last =
                         LogEntry.decode(
                                 tail.read(number),
+                                (_, delta) -> delta.outline(), // digests do not cover values
                                 (table, key, value) -> {
                                     if (table == ShardTable.RECORDS) {
                                         records.add(new SimpleEntry<>(key, value));

@@ -10,6 +10,10 @@ import coterie.storage.merkle.TreeContribution;
 import coterie.storage.table.Row;
 import coterie.storage.table.RowChanges;
 import coterie.storage.table.ShardTable;
+import coterie.storage.version.Dot;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.SiblingsDelta;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collection;
 import java.util.Collections;
@@ -53,9 +57,24 @@ final class WriteBatch implements Overlay {
      * One record.
      *
      * @param record null where it is removed
+     * @param earlierValues the sorted dots of the values that the key had before this group
      */
     @SuppressWarnings("ArrayRecordComponent") // compared by nobody
-    record Entry(Key key, byte[] recordKey, @Nullable StoredRecord record, Before before) {
+    record Entry(
+            Key key,
+            byte[] recordKey,
+            @Nullable StoredRecord record,
+            Before before,
+            List<Dot> earlierValues) {
+
+        /** The record without the values that it had before, or null if that saves little. */
+        @Nullable SiblingsDelta delta() {
+            return record == null
+                    ? null
+                    : SiblingsDelta.of(
+                            record.siblings(),
+                            one -> Collections.binarySearch(earlierValues, one.dot()) >= 0);
+        }
 
         private long sizeBytes() {
             return record == null
@@ -88,10 +107,26 @@ final class WriteBatch implements Overlay {
     void put(Key key, byte[] recordKey, @Nullable StoredRecord record, RecordLookup held) {
         Entry earlier = records.get(recordKey);
         Before before = earlier != null ? earlier.before() : Before.of(key, held);
-        Entry entry = new Entry(key, recordKey, record, before);
+        Entry entry =
+                new Entry(
+                        key,
+                        recordKey,
+                        record,
+                        before,
+                        earlier != null ? earlier.earlierValues() : dotsOfValues(held));
         records.put(recordKey, entry);
         surplus += entry.surplus() - (earlier == null ? 0 : earlier.surplus());
         bytes += entry.sizeBytes() + (earlier == null ? OVERHEAD_BYTES : -earlier.sizeBytes());
+    }
+
+    private static List<Dot> dotsOfValues(RecordLookup held) {
+        List<Dot> dots = new ArrayList<>(held.siblings().values().size());
+        for (Sibling sibling : held.siblings().values()) {
+            if (!sibling.isTombstone()) {
+                dots.add(sibling.dot());
+            }
+        }
+        return dots;
     }
 
     /** Adds a key to the listing index, or removes it. */

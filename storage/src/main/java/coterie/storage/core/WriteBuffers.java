@@ -102,7 +102,7 @@ final class WriteBuffers {
      */
     void seal(ByteBuffer entry, Runnable andThen) {
         locked(() -> {
-            active.cover(entry);
+            active.cover(entry, unsynced);
             syncedRecords += unsynced.surplus();
             andThen.run();
             unsynced = new WriteBatch();
@@ -126,6 +126,11 @@ final class WriteBuffers {
     void thaw() {
         frozen = null;
         publish();
+    }
+
+    /** Whether the log has a record of the key since the last freeze. Asked by the writer only. */
+    boolean isActive(byte[] recordKey) {
+        return active.hasRecord(recordKey);
     }
 
     /** Whether anything is active. */

@@ -14,10 +14,10 @@ import java.nio.file.Path;
 import java.nio.file.attribute.BasicFileAttributes;
 import java.nio.file.attribute.FileTime;
 import java.security.SecureRandom;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
@@ -49,7 +49,7 @@ public final class DataDirectory implements AutoCloseable {
     private final RandomGenerator random;
     private final FileChannel lockFile;
     private final Semaphore turns;
-    private final List<LmdbShard> shards = new ArrayList<>();
+    private final List<LmdbShard> shards = new CopyOnWriteArrayList<>();
 
     DataDirectory(
             Path path,
@@ -109,6 +109,7 @@ public final class DataDirectory implements AutoCloseable {
     /** From now on version 0.2.0 rejects the directory, since it would skip metadata commands. */
     public void useNewestFormat() throws IOException {
         label = label.renew(path, DirectoryLabel.FORMAT);
+        shards.forEach(shard -> shard.engine().logDeltas());
     }
 
     /** The random id of this very directory. */
@@ -195,6 +196,9 @@ public final class DataDirectory implements AutoCloseable {
                         random);
         DurableFile.syncDirectory(path);
         shards.add(opened);
+        if (label.format() >= DirectoryLabel.FORMAT) {
+            opened.engine().logDeltas();
+        }
         return opened.engine();
     }
 

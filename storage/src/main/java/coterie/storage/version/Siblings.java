@@ -25,7 +25,7 @@ public final class Siblings {
     private final CausalContext context;
     private final List<Sibling> values;
 
-    private Siblings(CausalContext context, List<Sibling> values) {
+    Siblings(CausalContext context, List<Sibling> values) {
         this.context = context;
         this.values = values;
     }

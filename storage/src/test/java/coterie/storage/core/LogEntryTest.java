@@ -58,6 +58,7 @@ final class LogEntryTest {
         ShardState state =
                 LogEntry.decode(
                         ByteBuffer.wrap(HexFormat.of().parseHex(hex)),
+                        (_, delta) -> delta.outline(),
                         (table, key, value) ->
                                 rows.add(
                                         table.number()
@@ -98,7 +99,7 @@ final class LogEntryTest {
         group.list(bytes("listed"), false);
         Output out = new Output();
         out.zeros(3);
-        assertThat(hex(LogEntry.encode(out, group, STATE)))
+        assertThat(hex(LogEntry.encode(out, group, STATE, _ -> false)))
                 .isEqualTo(FORMAT_1 + removed(1, "listed") + removed(0, "key"));
     }
 

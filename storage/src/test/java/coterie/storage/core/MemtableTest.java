@@ -128,7 +128,7 @@ final class MemtableTest {
     }
 
     static void sync(WriteBuffers layers) {
-        layers.seal(LogEntry.encode(new Output(), layers.unsynced(), STATE), () -> {});
+        layers.seal(LogEntry.encode(new Output(), layers.unsynced(), STATE, _ -> false), () -> {});
     }
 
     private static void check(WriteBuffers layers, Map<String, @Nullable StoredRecord> model) {

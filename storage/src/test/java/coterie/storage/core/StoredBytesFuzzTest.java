@@ -101,7 +101,7 @@ class StoredBytesFuzzTest {
                 HexFormat.of().toHexDigits((short) STATE.length) + HexFormat.of().formatHex(STATE);
         fuzz(
                 HexFormat.of().parseHex("01" + state + row + row),
-                bytes -> LogEntry.decode(bytes, (_, _, _) -> {}));
+                bytes -> LogEntry.decode(bytes, (_, delta) -> delta.outline(), (_, _, _) -> {}));
         Fuzz.bytes(
                 _ -> HexFormat.of().parseHex(row + "06000173" + "0000" + state + "ff"),
                 bytes -> ShardCopy.read(new ByteArrayInputStream(bytes), _ -> {}, false),
