@@ -77,6 +77,12 @@ public interface StorageEngine {
      */
     void update(List<CommitStep> steps);
 
+    /**
+     * Rejects the newest queued commit of the key that is no longer wanted, without waiting for the
+     * writer. Does nothing if the writer has already taken it.
+     */
+    void dropUnwanted(Key key);
+
     /** Reads the next page of a table. */
     <P> void scan(TableScan<P> scan, Consumer<@Nullable P> listener);
 

@@ -22,6 +22,11 @@ public interface UpdateListener {
      */
     default void merged(Change change) {}
 
+    /** False if {@link #merged} may be left out, which can spare the mailbox a wake-up. */
+    default boolean needsMerged() {
+        return true;
+    }
+
     /** The last call, made exactly once while the process lives. */
     void completed(UpdateOutcome outcome);
 }

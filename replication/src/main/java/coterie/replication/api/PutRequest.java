@@ -52,6 +52,11 @@ public record PutRequest(
         return new PutRequest(key, value, context, millis, n, w, kind, timeoutNanos, trace);
     }
 
+    /** The same, as from a client that has seen this write time. */
+    public PutRequest after(long millis) {
+        return new PutRequest(key, value, seen, millis, n, w, kind, timeoutNanos, trace);
+    }
+
     /** The same write, followed by the trace. */
     public PutRequest tracedBy(RequestTrace follower) {
         return new PutRequest(key, value, seen, latestMillis, n, w, kind, timeoutNanos, follower);

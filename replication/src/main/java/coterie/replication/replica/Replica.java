@@ -175,6 +175,11 @@ public final class Replica {
                             }
 
                             @Override
+                            public boolean needsMerged() {
+                                return false;
+                            }
+
+                            @Override
                             public void completed(UpdateOutcome outcome) {
                                 shard.reply(from, answer.apply(outcome));
                             }

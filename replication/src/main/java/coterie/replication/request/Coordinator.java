@@ -47,6 +47,7 @@ public final class Coordinator {
     private final Replica replica;
     private final PrunedContextEntries forgotten;
     private final HybridClock clock = new HybridClock();
+    private final PeerWriteTime peerWriteTime = new PeerWriteTime();
     private final HintWriter hintKeeping;
     private final ForwardedRequests forwarded;
 
@@ -69,6 +70,10 @@ public final class Coordinator {
     /** The times of its writes where the last write wins. */
     HybridClock clock() {
         return clock;
+    }
+
+    PeerWriteTime peerWriteTime() {
+        return peerWriteTime;
     }
 
     public HintWriter hintKeeping() {
@@ -248,6 +253,24 @@ public final class Coordinator {
                         .filter(node -> !terms.isSloppy() || shard.isInReach(node))
                         .toList();
         new ForwardOperation(this, request, terms, list, candidates, listener).start();
+    }
+
+    /**
+     * Forwards a write for which the local writer is late, keeping this shard's write times in
+     * order.
+     */
+    void forwardLate(PutRequest request, QuorumSpec terms, Consumer<WriteOutcome> listener) {
+        long least = clock.leastFor(shard.environment().wallMillis(), request.latestMillis());
+        forward(
+                request.after(least),
+                terms,
+                outcome -> {
+                    if (outcome instanceof WriteOutcome.Written(_, _, Long millis)
+                            && millis != null) {
+                        clock.issued(millis);
+                    }
+                    listener.accept(outcome);
+                });
     }
 
     /**

@@ -5,6 +5,7 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.ReplicationOperation;
@@ -20,6 +21,7 @@ import coterie.storage.StoredRecord;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
@@ -53,6 +55,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private @Nullable Long latestMillis;
     private boolean isLast;
     private boolean answered;
+    private Environment.@Nullable Timer lateWriter;
+    private long sentNanos;
+    private boolean hasPeerStored;
+    private volatile boolean isWithdrawn;
 
     /**
      * @param self this node as a primary, or the primary for which it stands in
@@ -156,6 +162,26 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             }
         }
         shard().engine().update(steps);
+        // A delete without a context removes what its coordinator has, so it stays here.
+        if (mayForward
+                && request.value() instanceof Content
+                && round.quorum().required() < round.quorum().n()) {
+            lateWriter = after(coordinator.peerWriteTime().lateAfterNanos(), this::withdraw);
+        }
+    }
+
+    /**
+     * No replica gets the write before the local writer has given it a dot, so another one is asked
+     * to.
+     */
+    private void withdraw() {
+        boolean hasAlternative =
+                round.primaries().stream()
+                        .anyMatch(node -> !node.equals(self.node()) && shard().isInReach(node));
+        if (record == null && hasAlternative && hinted.isEmpty()) {
+            isWithdrawn = true;
+            shard().engine().dropUnwanted(key());
+        }
     }
 
     /**
@@ -177,7 +203,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     /** The record's size is not known before the writer's turn, after which none can be shed. */
     @Override
     public boolean isStillWanted() {
-        return remainingNanos() > 0 && !shard().heldRecords().areTooMany();
+        return !isWithdrawn && remainingNanos() > 0 && !shard().heldRecords().areTooMany();
     }
 
     @Override
@@ -193,6 +219,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         if (hasEnded()) {
             return;
         }
+        if (lateWriter != null) {
+            lateWriter.cancel();
+        }
+        sentNanos = shard().environment().nanos();
         answer = store.answer();
         record = store.record();
         hold(record.siblings().sizeBytes());
@@ -286,7 +316,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void unwanted() {
-        if (remainingNanos() > 0) {
+        if (isWithdrawn && remainingNanos() > 0) {
+            end();
+            coordinator.forwardLate(request.within(remainingNanos()), terms, listener());
+        } else if (remainingNanos() > 0) {
             shard().happened(Event.REQUEST_SHED);
             reject(Failure.Overloaded.OVERLOADED);
         } else {
@@ -311,6 +344,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     @Override
     protected void heard(NodeId node, ReplicaState state) {
         tracer().heard(node, state);
+        if (state == ReplicaState.OK && !hasPeerStored && !node.equals(self.node())) {
+            hasPeerStored = true;
+            coordinator.peerWriteTime().add(shard().environment().nanos() - sentNanos);
+        }
         NodeId primary = round.targetOf(node).place();
         round = round.with(node, state);
         if (round.deserted().contains(primary) && (answered || !fallBack(primary))) {

@@ -225,6 +225,11 @@ final class ObservedEngine implements StorageEngine {
     }
 
     @Override
+    public void dropUnwanted(Key key) {
+        engine.dropUnwanted(key);
+    }
+
+    @Override
     public long incarnation() {
         return engine.incarnation();
     }

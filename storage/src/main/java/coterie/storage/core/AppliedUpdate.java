@@ -86,6 +86,12 @@ sealed interface AppliedUpdate {
                 });
     }
 
+    /** Whether {@link #show} has anything to tell its listener. */
+    default boolean isToBeShown() {
+        return this instanceof Ended
+                || (this instanceof Decided decided && decided.listener().needsMerged());
+    }
+
     /** Whether anybody waits for the commit. */
     default boolean waits() {
         return !(this instanceof Ended);

@@ -206,6 +206,14 @@ public final class Engine implements StorageEngine {
         offer(Pending.of(steps));
     }
 
+    @Override
+    public void dropUnwanted(Key key) {
+        Work dropped = queue.removeUnwanted(key);
+        if (dropped != null) {
+            reject(dropped, Cause.EXPIRED);
+        }
+    }
+
     private void offer(Work work) {
         switch (queue.offer(work)) {
             case TAKEN -> {}

@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.CellListener;
 import coterie.storage.CellUpdate;
@@ -12,6 +13,7 @@ import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeView;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
+import java.util.Iterator;
 import java.util.List;
 import java.util.concurrent.locks.ReentrantLock;
 import java.util.function.Consumer;
@@ -262,6 +264,25 @@ final class UpdateQueue {
             lock.unlock();
         }
         return batch;
+    }
+
+    /** Takes out the newest commit of the key that nobody waits for, or returns null. */
+    @Nullable Work removeUnwanted(Key key) {
+        lock.lock();
+        try {
+            for (Iterator<Work> newest = waiting.descendingIterator(); newest.hasNext(); ) {
+                if (newest.next() instanceof Pending pending
+                        && pending.steps().getFirst().slot().key().equals(key)
+                        && !pending.steps().getFirst().listener().isStillWanted()) {
+                    newest.remove();
+                    waitingBytes -= pending.bytes();
+                    return pending;
+                }
+            }
+            return null;
+        } finally {
+            lock.unlock();
+        }
     }
 
     /** What was taken out and not begun comes first again. */

@@ -190,7 +190,9 @@ public final class Writer {
         if (!shown && !batch.isEmpty()) {
             shown = true;
             List<AppliedUpdate> showing = batch;
-            host.post(() -> AppliedUpdate.show(showing));
+            if (showing.stream().anyMatch(AppliedUpdate::isToBeShown)) {
+                host.post(() -> AppliedUpdate.show(showing));
+            }
         }
     }
 
