@@ -51,6 +51,7 @@ final class HelpText {
                             "replace",
                             "set",
                             "cancel",
+                            "compact",
                             "token"),
                     new Group("Recover from permanent loss", "recover", "accept-loss", "trust"),
                     new Group("Measure and simulate", "bench", "simulate", "protocol"),

@@ -151,6 +151,7 @@ public final class Main implements Runnable {
                         new CancelCommand(),
                         new AcceptLossCommand(),
                         new TrustCommand(),
+                        new CompactCommand(),
                         new RecoverCommand(),
                         new ConfigCommand(),
                         new TokenCommand(),

@@ -17,7 +17,8 @@ import picocli.CommandLine.Command;
         name = "status",
         description = {
             "Prints the health and the members of the cluster.",
-            "It also prints the ring change in progress, pending hints and the state of repair."
+            "It also prints the ring change in progress, pending hints, the state of repair, and"
+                    + " disk usage."
         },
         footer = "coterie status --url http://127.0.0.1:8102",
         mixinStandardHelpOptions = true)
@@ -53,6 +54,13 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
         long reportedNanos = System.nanoTime();
         backlog(cluster, reports).lines().forEach(console::line);
         forecast(cluster, reports, reportedNanos).forEach(console::line);
+        console.line("");
+        new TextTable<>(List.copyOf(reports.values()))
+                .column("STORAGE", NodeDocument::id)
+                .column("LIVE", node -> PlanText.bytes(node.storage().bytes()))
+                .column("RECLAIMABLE", node -> PlanText.bytes(node.storage().reclaimableBytes()))
+                .lines()
+                .forEach(console::line);
     }
 
     /** Asks a second time only if there is something to repair. */

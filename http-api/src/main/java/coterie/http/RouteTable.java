@@ -230,6 +230,10 @@ final class RouteTable {
                         meter,
                         parts.registry());
         routes.at("/v1/node", reads(STATUS, bare(node::node)));
+        routes.at(
+                "/v1/node/compaction",
+                reads(STATUS, bare(node::compaction)),
+                on(POST, ADMIN, whileOpen(bare(node::startCompaction))));
         routes.at("/metrics", reads(STATUS, bare(node::metrics)));
         routes.at("/health/live", reads(OTHER, bare(node::live)));
         routes.at("/health/ready", reads(OTHER, bare(node::ready)));

@@ -17,6 +17,7 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.security.Secrets;
+import coterie.storage.CompactionStatus;
 import coterie.storage.StorageStatistics;
 import io.micrometer.prometheusmetrics.PrometheusConfig;
 import io.micrometer.prometheusmetrics.PrometheusMeterRegistry;
@@ -226,6 +227,19 @@ public final class ApiServer implements AutoCloseable {
     }
 
     private final class Status implements NodeStatus {
+
+        private volatile CompactionStatus compaction = CompactionStatus.NONE;
+
+        @Override
+        public void startCompaction() {
+            compaction = new CompactionStatus(true, 0, 1, 0, 0, null);
+        }
+
+        @Override
+        public CompactionStatus compaction() {
+            return compaction;
+        }
+
         @Override
         public String version() {
             Error failure = versionFails;
@@ -255,7 +269,7 @@ public final class ApiServer implements AutoCloseable {
             listener.accept(
                     List.of(
                             new StorageStatistics(
-                                    7, 4096, 65536, 1, 2, 3, 0, 0, 0, 0, 0, false, isStopped)));
+                                    7, 4096, 0, 65536, 1, 2, 3, 0, 0, 0, 0, 0, false, isStopped)));
         }
     }
 

@@ -8,6 +8,7 @@ import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
 import coterie.storage.core.Durability;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.lmdb.Compactor;
 import coterie.storage.lmdb.DataDirectory;
 import coterie.storage.lmdb.DirectoryRejectedException;
 import coterie.storage.lmdb.DirectorySnapshot;
@@ -177,6 +178,11 @@ final class LmdbStorage implements Storage {
     @Override
     public SortedSet<String> buckets(boolean ofCells) throws IOException {
         return directory.buckets(ofCells);
+    }
+
+    @Override
+    public Compactor compactor() {
+        return directory.compactor();
     }
 
     @Override

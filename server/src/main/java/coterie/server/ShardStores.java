@@ -2,6 +2,7 @@ package coterie.server;
 
 import coterie.http.admin.NodeStatus;
 import coterie.replication.vertx.ShardLoop;
+import coterie.storage.CompactionStatus;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;
 import java.io.File;
@@ -63,6 +64,16 @@ final class ShardStores implements NodeStatus {
         try (Stream<Path> paths = Files.walk(directory.toRealPath())) {
             return paths.map(Path::toFile).filter(File::isFile).mapToLong(File::length).sum();
         }
+    }
+
+    @Override
+    public void startCompaction() {
+        storage.compactor().start();
+    }
+
+    @Override
+    public CompactionStatus compaction() {
+        return storage.compactor().status();
     }
 
     @Override

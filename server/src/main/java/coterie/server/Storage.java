@@ -2,6 +2,7 @@ package coterie.server;
 
 import coterie.storage.Mailbox;
 import coterie.storage.StorageEngine;
+import coterie.storage.lmdb.Compactor;
 import coterie.storage.lmdb.DirectorySnapshot;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
@@ -39,6 +40,8 @@ interface Storage {
 
     /** The buckets that have records, or listed cells. */
     SortedSet<String> buckets(boolean ofCells) throws IOException;
+
+    Compactor compactor();
 
     /** The release that made it, from 1. */
     int madeBy();

@@ -5,6 +5,7 @@ package coterie.storage;
  *
  * @param keys records, including tombstones
  * @param usedBytes bytes of pages in use
+ * @param reclaimableBytes bytes of free pages, which a compaction would return to the disk
  * @param mapBytes the size of the memory map
  * @param reads reads served
  * @param updates updates made durable
@@ -21,6 +22,7 @@ package coterie.storage;
 public record StorageStatistics(
         long keys,
         long usedBytes,
+        long reclaimableBytes,
         long mapBytes,
         long reads,
         long updates,

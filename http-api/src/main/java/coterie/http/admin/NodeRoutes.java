@@ -55,6 +55,10 @@ public final class NodeRoutes {
         gauge("coterie.storage.keys", "Records, including tombstones", StorageStatistics::keys);
         gauge("coterie.storage.used.bytes", "Bytes of pages in use", StorageStatistics::usedBytes);
         gauge(
+                "coterie.storage.reclaimable.bytes",
+                "Bytes of free pages, which a compaction would return to the disk",
+                StorageStatistics::reclaimableBytes);
+        gauge(
                 "coterie.storage.map.bytes",
                 "The size of LMDB's memory maps",
                 StorageStatistics::mapBytes);
@@ -138,12 +142,22 @@ public final class NodeRoutes {
                 sum(shards, StorageStatistics::damagedRecords),
                 sum(shards, StorageStatistics::divergedUpdates),
                 shards.stream().anyMatch(StorageStatistics::full),
-                shards.size());
+                shards.size(),
+                sum(shards, StorageStatistics::reclaimableBytes));
     }
 
     private static long sum(
             List<StorageStatistics> shards, ToDoubleFunction<StorageStatistics> value) {
         return (long) shards.stream().mapToDouble(value).sum();
+    }
+
+    public void compaction(HttpExchange exchange) {
+        exchange.json(200, status.compaction());
+    }
+
+    public void startCompaction(HttpExchange exchange) {
+        status.startCompaction();
+        exchange.json(202, status.compaction());
     }
 
     public void live(HttpExchange exchange) {

@@ -1,5 +1,6 @@
 package coterie.http.admin;
 
+import coterie.storage.CompactionStatus;
 import coterie.storage.StorageStatistics;
 import java.io.IOException;
 import java.time.Duration;
@@ -23,4 +24,9 @@ public interface NodeStatus {
 
     /** Asks every storage shard for its counts; the listener is called on any thread, once. */
     void storage(Consumer<List<StorageStatistics>> listener);
+
+    /** Starts to shrink the node's files, unless that is in progress. */
+    void startCompaction();
+
+    CompactionStatus compaction();
 }

@@ -36,7 +36,8 @@ public record NodeDocument(
             long damagedRecords,
             long divergedUpdates,
             boolean full,
-            int shards) {}
+            int shards,
+            long reclaimableBytes) {}
 
     public record AntiEntropy(
             @JsonUnwrapped AntiEntropyStatus lastRound,

@@ -26,6 +26,7 @@ class MessageCodecTest {
             List.of(
                     "Ask",
                     "Compare",
+                    "ReplicateDelta",
                     "Behind",
                     "Fetch",
                     "Registers",

@@ -201,6 +201,26 @@ class FlusherTest {
     }
 
     @Test
+    void anIdleShardGivesItsSpareLogBack() throws IOException {
+        shard =
+                new SimulatedHarness(
+                        new EngineHarness.Bounds(64, 1L << 30, 0),
+                        Durability.SYNC,
+                        CommitLog.USUAL_SPARE_BYTES / 2,
+                        1);
+        writeHotKey(60, 1_000_000);
+        long busyBytes = logBytes();
+
+        while (shard.step()) {
+            assertThat(shard.nanos() >= FlushTrigger.IDLE_NANOS || logBytes() == busyBytes)
+                    .isTrue();
+        }
+
+        assertThat(busyBytes).isGreaterThan(50 << 20);
+        assertThat(logBytes()).isLessThan(CommitLog.IDLE_SPARE_BYTES + (5 << 20));
+    }
+
+    @Test
     void aDiskThatFillsLaterGetsThatRoomBack() throws IOException {
         EngineHarness.Bounds roomy = new EngineHarness.Bounds(64, 1L << 30, 0);
         shard = new SimulatedHarness(roomy, Durability.SYNC, CommitLog.USUAL_SPARE_BYTES / 2, 1);

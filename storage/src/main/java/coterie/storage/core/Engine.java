@@ -323,6 +323,7 @@ public final class Engine implements StorageEngine {
         return new StorageStatistics(
                 layers.records(),
                 fill.usedBytes(),
+                Math.max(0, fill.endBytes() - fill.usedBytes()),
                 tables.mapBytes(),
                 inline.reads(),
                 writer.updates(),

@@ -1,5 +1,6 @@
 package coterie.storage.core;
 
+import coterie.storage.log.CommitLog;
 import java.util.random.RandomGenerator;
 
 /**
@@ -34,6 +35,9 @@ final class FlushTrigger {
 
     private static final long MAX_AGE_STEPS = 12;
 
+    /** A shard is idle once no batch has needed much of the log for longer than a batch gathers. */
+    static final long IDLE_NANOS = 90_000_000_000L;
+
     private static final double MIN_PART = .8;
 
     private final WriteBuffers layers;
@@ -43,11 +47,13 @@ final class FlushTrigger {
     private double part;
     private long loggedBytes;
     private long activeSince;
+    private long busyNanos;
 
     /**
      * @param memoryBytes how much may gather in memory
      */
-    FlushTrigger(WriteBuffers layers, long memoryBytes, RandomGenerator random) {
+    FlushTrigger(WriteBuffers layers, long memoryBytes, RandomGenerator random, long now) {
+        this.busyNanos = now;
         this.layers = layers;
         this.memoryBytes = memoryBytes;
         this.ageNanos = AGE_STEP_NANOS * Math.clamp(memoryBytes / AGE_STEP_BYTES, 1, MAX_AGE_STEPS);
@@ -64,6 +70,14 @@ final class FlushTrigger {
         if (!layers.isActive()) {
             activeSince = now;
         }
+        if (loggedBytes > CommitLog.IDLE_SPARE_BYTES / 2) {
+            busyNanos = now;
+        }
+    }
+
+    /** How long it takes until the shard counts as idle. */
+    long idleInNanos(long now) {
+        return Math.max(0, busyNanos + IDLE_NANOS - now);
     }
 
     /** So much of the log was written. */

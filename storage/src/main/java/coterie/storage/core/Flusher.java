@@ -52,6 +52,7 @@ final class Flusher {
     private final AtomicInteger flushes = new AtomicInteger();
     private volatile boolean isPartial;
     private final AtomicBoolean isWanted = new AtomicBoolean();
+    private boolean canTrim;
     private boolean stuck;
     private long stuckSince;
 
@@ -71,7 +72,8 @@ final class Flusher {
         this.tables = tables;
         this.log = log;
         this.layers = layers;
-        this.backlog = new FlushTrigger(layers, overlayBytes, host.random());
+        this.backlog = new FlushTrigger(layers, overlayBytes, host.random(), host.nanos());
+        this.canTrim = log.canTrim();
         this.trees = trees;
         this.room = room;
         this.host = host;
@@ -167,6 +169,12 @@ final class Flusher {
 
     /** How long it takes until {@link #proceed} has something to do, if nothing is written. */
     long waitNanos() {
+        return canTrim
+                ? Math.min(backlog.idleInNanos(host.nanos()), flushInNanos())
+                : flushInNanos();
+    }
+
+    private long flushInNanos() {
         if (running != null) {
             return running.isDone() ? 0 : Long.MAX_VALUE;
         }
@@ -196,7 +204,11 @@ final class Flusher {
         if (isBusy() && !stuck && backlog.isFull()) {
             boolean _ = await();
         }
-        if (running != null || waitNanos() > 0) {
+        if (canTrim && backlog.idleInNanos(host.nanos()) == 0) {
+            canTrim = false;
+            log.trim();
+        }
+        if (running != null || flushInNanos() > 0) {
             return;
         }
         if (isBusy()) {
@@ -285,6 +297,7 @@ final class Flusher {
                 trees.saved();
             }
             log.release(commits);
+            canTrim = log.canTrim();
         }
         return null;
     }

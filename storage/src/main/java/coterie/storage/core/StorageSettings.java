@@ -36,6 +36,9 @@ public record StorageSettings(
 
     private static final long MIB = 1L << 20;
 
+    /** Half of the 47-bit address space that Linux gives a process. */
+    private static final long MAX_MAP_BYTES = 1L << 46;
+
     /**
      * @throws IllegalArgumentException naming the setting that is out of range
      */
@@ -95,7 +98,7 @@ public record StorageSettings(
                 Durability.SYNC,
                 Duration.ofMillis(200),
                 16 * MIB,
-                new MapSize(1024 * MIB, 1024 * 1024 * MIB),
+                new MapSize(1024 * MIB, MAX_MAP_BYTES),
                 new QueueBounds(16_384, 64 * MIB),
                 1024 * MIB,
                 16 * MIB,

@@ -50,6 +50,7 @@ public final class DataDirectory implements AutoCloseable {
     private final FileChannel lockFile;
     private final Semaphore turns;
     private final List<LmdbShard> shards = new CopyOnWriteArrayList<>();
+    private final Compactor compactor = new Compactor(shards);
 
     DataDirectory(
             Path path,
@@ -160,6 +161,10 @@ public final class DataDirectory implements AutoCloseable {
             buckets.addAll(shard.engine().buckets(ofCells));
         }
         return buckets;
+    }
+
+    public Compactor compactor() {
+        return compactor;
     }
 
     /** The release that made it, from 1. */

@@ -3,6 +3,7 @@ package coterie.storage.lmdb;
 import coterie.ring.Partitioner;
 import coterie.storage.Mailbox;
 import coterie.storage.codec.KeyCodec;
+import coterie.storage.core.DiskSpace;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
@@ -12,7 +13,13 @@ import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
 /** A storage engine with its threads, backed by LMDB and a commit log in one directory. */
-record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
+record LmdbShard(
+        Engine engine,
+        LmdbTables tables,
+        ShardThreads threads,
+        Path directory,
+        StorageSettings settings,
+        DiskSpace space) {
 
     /**
      * Opens the shard in a directory, and starts its threads.
@@ -33,6 +40,7 @@ record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
             RandomGenerator random)
             throws IOException {
         String name = directory.getFileName().toString();
+        Compaction.deleteLeftovers(directory);
         LmdbTables tables = LmdbTables.open(directory, settings);
         Prefetcher prefetcher =
                 new Prefetcher(
@@ -44,21 +52,23 @@ record LmdbShard(Engine engine, LmdbTables tables, ShardThreads threads) {
         ShardThreads threads =
                 new ShardThreads(name, mailbox, turns, wallMillis, random, prefetcher);
         try {
+            DiskSpace space = new DirectorySpace(directory, settings.reserveBytes());
             Engine engine =
                     Engine.open(
-                            new Engine.Disk(
-                                    tables,
-                                    SegmentFile.in(directory),
-                                    new DirectorySpace(directory, settings.reserveBytes())),
+                            new Engine.Disk(tables, SegmentFile.in(directory), space),
                             threads,
                             partitioner,
                             settings);
             threads.start(engine.writer());
-            return new LmdbShard(engine, tables, threads);
+            return new LmdbShard(engine, tables, threads, directory, settings, space);
         } catch (IOException | RuntimeException e) {
             tables.close();
             throw e;
         }
+    }
+
+    Compaction compaction() throws IOException {
+        return new Compaction(tables, directory, settings, space);
     }
 
     /**

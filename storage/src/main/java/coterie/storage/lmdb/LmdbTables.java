@@ -17,12 +17,14 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
 import org.lmdbjava.Dbi;
 import org.lmdbjava.DbiFlags;
 import org.lmdbjava.Env;
 import org.lmdbjava.EnvFlags;
 import org.lmdbjava.EnvInfo;
 import org.lmdbjava.LmdbException;
+import org.lmdbjava.PutFlags;
 import org.lmdbjava.Stat;
 import org.lmdbjava.Txn;
 
@@ -36,15 +38,16 @@ final class LmdbTables implements SortedTables {
 
     private static final System.Logger LOG = System.getLogger(LmdbTables.class.getName());
 
-    private static final int VIEWS = Reader.values().length + Prefetcher.THREADS + 1;
+    private static final int VIEWS = Reader.values().length + Prefetcher.THREADS + 2;
 
     /** All views, and room for whoever looks at the directory with LMDB's own tools. */
     private static final int MAX_READERS = VIEWS + 13;
 
     private static final int MAX_TABLES = 16;
 
-    private final Env<ByteBuffer> env;
-    private final Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
+    // Replaced by a compaction, which holds this object's monitor and the locks of all views.
+    private Env<ByteBuffer> env;
+    private Map<ShardTable, Dbi<ByteBuffer>> tables = new EnumMap<>(ShardTable.class);
 
     private final Map<Reader, LmdbView> ofReaders = new EnumMap<>(Reader.class);
 
@@ -56,6 +59,20 @@ final class LmdbTables implements SortedTables {
     private final long mapMaxBytes;
     private volatile long mapBytes;
     private volatile long endBytes;
+    private @Nullable Observer observer;
+    private boolean isClosed;
+
+    /** Follows the commits, under the tables' monitor. */
+    interface Observer {
+
+        /** Called before each commit, which fails if this does. */
+        void beforeCommit() throws IOException;
+
+        void committed(Consumer<Transaction> changes);
+
+        /** A commit has failed, or the tables are being closed. */
+        void interrupted(String reason);
+    }
 
     private LmdbTables(Env<ByteBuffer> env, long mapMaxBytes) {
         this.env = env;
@@ -106,7 +123,7 @@ final class LmdbTables implements SortedTables {
 
     /** For those who bring pages into memory. */
     List<LmdbView> prefetching() {
-        return views.subList(ofReaders.size(), VIEWS - 1);
+        return views.subList(ofReaders.size(), VIEWS - 2);
     }
 
     /**
@@ -115,6 +132,37 @@ final class LmdbTables implements SortedTables {
      */
     LmdbView imaging() {
         return views.getLast();
+    }
+
+    /** For a {@link Compaction}. */
+    LmdbView compacting() {
+        return views.get(VIEWS - 2);
+    }
+
+    /** Sets the only observer, or removes it. */
+    synchronized void observe(@Nullable Observer next) {
+        observer = next;
+    }
+
+    synchronized boolean isClosed() {
+        return isClosed;
+    }
+
+    /** From now on all readers use the other's environment, and the other has this one's. */
+    synchronized void swap(LmdbTables other) {
+        whileNobodyReads(() -> {
+            for (int i = 0; i < VIEWS; i++) {
+                views.get(i).swap(other.views.get(i));
+            }
+            Env<ByteBuffer> ownEnv = env;
+            Map<ShardTable, Dbi<ByteBuffer>> ownTables = tables;
+            env = other.env;
+            tables = other.tables;
+            other.env = ownEnv;
+            other.tables = ownTables;
+            mapBytes = other.mapBytes;
+            endBytes = other.endBytes;
+        });
     }
 
     /** Lets so many bytes be added before the map has to grow. That costs addresses alone. */
@@ -127,6 +175,23 @@ final class LmdbTables implements SortedTables {
 
     @Override
     public synchronized void commit(Consumer<Transaction> changes) throws IOException {
+        Observer present = observer;
+        if (present == null) {
+            write(changes::accept);
+            return;
+        }
+        present.beforeCommit();
+        try {
+            write(changes::accept);
+        } catch (IOException e) {
+            present.interrupted("the shard could not write to its disk");
+            throw e;
+        }
+        present.committed(changes);
+    }
+
+    /** Commits without telling the observer. */
+    synchronized void write(Consumer<Changing> changes) throws IOException {
         while (true) {
             try (Txn<ByteBuffer> transaction = env.txnWrite()) {
                 changes.accept(new Changing(transaction));
@@ -143,7 +208,7 @@ final class LmdbTables implements SortedTables {
         }
     }
 
-    private final class Changing implements Transaction {
+    final class Changing implements Transaction {
 
         private final Txn<ByteBuffer> transaction;
 
@@ -158,6 +223,11 @@ final class LmdbTables implements SortedTables {
         @Override
         public void put(ShardTable table, byte[] key, byte[] bytes, int from, int length) {
             table(table).reserve(transaction, inKeyBuffer(key), length).put(bytes, from, length);
+        }
+
+        /** Adds a row after all others of its table, and fills pages completely. */
+        void append(ShardTable table, ByteBuffer key, ByteBuffer value) {
+            table(table).put(transaction, key, value, PutFlags.MDB_APPEND);
         }
 
         @Override
@@ -257,7 +327,11 @@ final class LmdbTables implements SortedTables {
     }
 
     @Override
-    public void close() {
+    public synchronized void close() {
+        isClosed = true;
+        if (observer != null) {
+            observer.interrupted("the node is stopping");
+        }
         whileNobodyReads(() -> {
             views.forEach(LmdbView::dispose);
             env.close();

@@ -26,8 +26,8 @@ import org.lmdbjava.Txn;
 final class LmdbView implements SortedTables.View {
 
     private final ReentrantLock lock = new ReentrantLock();
-    private final Txn<ByteBuffer> transaction;
-    private final Map<ShardTable, Dbi<ByteBuffer>> tables;
+    private Txn<ByteBuffer> transaction;
+    private Map<ShardTable, Dbi<ByteBuffer>> tables;
     private final ByteBuffer keyBuffer = ByteBuffer.allocateDirect(KeyCodec.MAX_HINT_BYTES);
     private boolean isOpen = true;
 
@@ -149,6 +149,24 @@ final class LmdbView implements SortedTables.View {
 
     void unlock() {
         lock.unlock();
+    }
+
+    /**
+     * Exchanges the environments that the two views look at. Only while both are closed and this is
+     * locked.
+     */
+    void swap(LmdbView other) {
+        Txn<ByteBuffer> ownTransaction = transaction;
+        Map<ShardTable, Dbi<ByteBuffer>> ownTables = tables;
+        transaction = other.transaction;
+        tables = other.tables;
+        other.transaction = ownTransaction;
+        other.tables = ownTables;
+    }
+
+    /** Whether some thread has it open. */
+    boolean isInUse() {
+        return lock.isLocked();
     }
 
     /** Ends the transaction permanently. Only while locked. */

@@ -24,6 +24,9 @@ public final class CommitLog implements AutoCloseable {
     /** The most that segments without a needed entry take, unless more is to be kept. */
     public static final long USUAL_SPARE_BYTES = 64L << 20;
 
+    /** What an idle shard keeps of them, because deletes on a full disk need a log too. */
+    public static final long IDLE_SPARE_BYTES = 16L << 20;
+
     /** Beyond this, the memory of a draft is given back, unless more is to be kept. */
     private static final long USUAL_DRAFT_BYTES = 1 << 20;
 
@@ -210,6 +213,20 @@ public final class CommitLog implements AutoCloseable {
         int before = segments.size();
         dropSpareBeyond(USUAL_SPARE_BYTES);
         return segments.size() < before;
+    }
+
+    /** Whether {@link #trim} would free anything. */
+    public boolean canTrim() {
+        return segments.stream()
+                        .filter(segment -> !segment.equals(current) && isFree(segment))
+                        .mapToLong(Segment::bytes)
+                        .sum()
+                > IDLE_SPARE_BYTES;
+    }
+
+    /** Gives back the spare segments that an idle shard does not need. */
+    public void trim() throws IOException {
+        dropSpareBeyond(IDLE_SPARE_BYTES);
     }
 
     private void dropSpareBeyond(long maxBytes) throws IOException {

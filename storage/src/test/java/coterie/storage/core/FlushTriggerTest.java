@@ -19,7 +19,8 @@ class FlushTriggerTest {
             new FlushTrigger(
                     new WriteBuffers(false, 0, new KeyedHash(1)),
                     MEMORY_BYTES,
-                    new SplittableRandom(1));
+                    new SplittableRandom(1),
+                    0);
 
     /** How long a log must be until LMDB takes over, with nothing in memory and no time passed. */
     private long drawn() {
@@ -54,7 +55,8 @@ class FlushTriggerTest {
                 new FlushTrigger(
                         new WriteBuffers(false, 0, new KeyedHash(1)),
                         mebibytes << 20,
-                        new SplittableRandom(1));
+                        new SplittableRandom(1),
+                        0);
         long age = TimeUnit.SECONDS.toNanos(seconds);
         larger.grows(0);
 
@@ -66,7 +68,7 @@ class FlushTriggerTest {
     @Test
     void manySmallRowsFillItWhateverTheMemory() {
         WriteBuffers layers = new WriteBuffers(false, 0, new KeyedHash(1));
-        FlushTrigger large = new FlushTrigger(layers, 1L << 30, new SplittableRandom(1));
+        FlushTrigger large = new FlushTrigger(layers, 1L << 30, new SplittableRandom(1), 0);
         for (int row = 0; row < FlushTrigger.MAX_ROWS; row++) {
             assertThat(large.isFull()).isFalse();
             MemtableTest.put(layers, "k" + row, null);

@@ -10,6 +10,7 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -19,6 +20,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Random;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -51,11 +53,21 @@ final class CrashTest {
     private final Map<String, Siblings> held = new HashMap<>();
     private final Map<String, Siblings> hints = new HashMap<>();
     private int lost;
+    private boolean isCompacting;
+    private int interruptedCompactions;
 
     @Test
     @Tag("ci")
     void noAcknowledgedWriteIsLostAndNoDotIssuedTwiceIn20Crashes() throws Exception {
         crash(20, Durability.SYNC);
+    }
+
+    @Test
+    @Tag("ci")
+    void noAcknowledgedWriteIsLostInCrashesDuringCompactions() throws Exception {
+        isCompacting = true;
+        crash(12, Durability.SYNC);
+        assertThat(interruptedCompactions).isPositive();
     }
 
     @Test
@@ -80,13 +92,19 @@ final class CrashTest {
                             Map.of(),
                             directory.toString(),
                             seed,
-                            durability.name())) {
+                            durability.name(),
+                            Boolean.toString(isCompacting))) {
                 child.await("ready"::equals);
                 List<String> lines = child.lines();
                 recover(lines.subList(0, lines.indexOf("ready")));
                 check(durability);
                 child.awaitCount(child.count() + random.nextInt(1, 900));
                 child.kill();
+                try (Stream<Path> files = Files.walk(directory)) {
+                    if (files.anyMatch(file -> file.endsWith(Compaction.DIRECTORY))) {
+                        interruptedCompactions++;
+                    }
+                }
                 lines = child.lines();
                 note(lines.subList(lines.indexOf("ready") + 1, lines.size()));
             }

@@ -118,7 +118,18 @@ final class CrashingWriter {
         }
         say("ready");
         starts.forEach(Runnable::run);
+        if (Boolean.parseBoolean(args[3])) {
+            compactForever(directory.compactor());
+        }
         new CountDownLatch(1).await();
+    }
+
+    private static void compactForever(Compactor compactor) {
+        while (compactor.status().failure() == null) {
+            compactor.start();
+            Thread.yield();
+        }
+        say("failed " + compactor.status().failure());
     }
 
     private static void tell(Engine engine, PartitionId partition) throws InterruptedException {

@@ -1,0 +1,208 @@
+package coterie.storage.lmdb;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIOException;
+
+import coterie.storage.core.DiskSpace;
+import coterie.storage.core.SortedTables.Cursor;
+import coterie.storage.core.SortedTables.Reader;
+import coterie.storage.core.SortedTables.Transaction;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.table.ShardTable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Random;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A compaction of tables that change between its steps, compared with a model. */
+final class CompactionTest {
+
+    private static final StorageSettings SETTINGS = StorageSettings.defaults(1).withReserveBytes(0);
+    private static final int KEYS = 1_000;
+    private static final List<ShardTable> TABLES = List.of(ShardTable.values()).subList(0, 3);
+
+    @TempDir Path directory;
+
+    private final Random random = new Random(52);
+    private final Map<String, Integer> model = new TreeMap<>();
+    private final ScriptedSpace space = new ScriptedSpace();
+    private LmdbTables tables;
+
+    private static final class ScriptedSpace implements DiskSpace {
+        long usableBytes = Long.MAX_VALUE;
+
+        @Override
+        public long usableBytes() {
+            return usableBytes;
+        }
+
+        @Override
+        public boolean isNoSpace(IOException fault) {
+            return false;
+        }
+
+        @Override
+        public long reserveBytes() {
+            return 0;
+        }
+
+        @Override
+        public boolean hasReserve() {
+            return true;
+        }
+
+        @Override
+        public void releaseReserve() {}
+
+        @Override
+        public void rebuildReserve() {}
+    }
+
+    @BeforeEach
+    void fill() throws IOException {
+        tables = LmdbTables.open(directory, SETTINGS);
+        change(6_000, 0);
+        change(2_000, 100);
+    }
+
+    @AfterEach
+    void close() {
+        if (!tables.isClosed()) {
+            tables.close();
+        }
+    }
+
+    private void change(int rows, int removedPercent) throws IOException {
+        List<Consumer<Transaction>> changes = new ArrayList<>();
+        for (int i = 0; i < rows; i++) {
+            ShardTable table = TABLES.get(random.nextInt(TABLES.size()));
+            String name = Integer.toString(random.nextInt(KEYS));
+            byte[] key = name.getBytes(UTF_8);
+            if (random.nextInt(100) < removedPercent) {
+                model.remove(table + "/" + name);
+                changes.add(into -> into.remove(table, key));
+            } else {
+                byte[] value = new byte[random.nextInt(24_000)];
+                random.nextBytes(value);
+                model.put(table + "/" + name, ByteBuffer.wrap(value).hashCode());
+                changes.add(into -> into.put(table, key, value, 0, value.length));
+            }
+        }
+        tables.commit(into -> changes.forEach(change -> change.accept(into)));
+    }
+
+    private Map<String, Integer> rows() {
+        Map<String, Integer> rows = new TreeMap<>();
+        LmdbView view = tables.view(Reader.MAILBOX);
+        view.open();
+        for (ShardTable table : TABLES) {
+            try (Cursor cursor = view.cursor(table)) {
+                for (boolean found = cursor.seek(new byte[1]); found; found = cursor.next()) {
+                    rows.put(
+                            table + "/" + UTF_8.decode(cursor.key().duplicate()),
+                            cursor.value().hashCode());
+                }
+            }
+        }
+        view.close();
+        return rows;
+    }
+
+    private Compaction start() throws IOException {
+        return new Compaction(tables, directory, SETTINGS, space);
+    }
+
+    private void assertCompleteAlsoAfterReopening() throws IOException {
+        change(50, 30);
+        assertThat(rows()).isEqualTo(model);
+        tables.close();
+        tables = LmdbTables.open(directory, SETTINGS);
+        assertThat(rows()).isEqualTo(model);
+        assertThat(directory.resolve(Compaction.DIRECTORY)).doesNotExist();
+    }
+
+    @Test
+    void theSmallerFileHoldsEveryChangeMadeMeanwhile() throws IOException {
+        long bytes = Files.size(directory.resolve("data.mdb"));
+        Compaction compaction = start();
+        while (!compaction.step()) {
+            change(100, 60);
+        }
+
+        assertThat(Files.size(directory.resolve("data.mdb"))).isLessThan(bytes * 2 / 3);
+        assertCompleteAlsoAfterReopening();
+    }
+
+    @Test
+    void aTableThatIsClearedMeanwhileStaysEmpty() throws IOException {
+        Compaction compaction = start();
+        assertThat(compaction.step()).isFalse();
+        tables.commit(into -> into.clear(TABLES.getFirst()));
+        model.keySet().removeIf(row -> row.startsWith(TABLES.getFirst() + "/"));
+        while (!compaction.step()) {
+            assertThat(rows()).isEqualTo(model);
+        }
+
+        assertCompleteAlsoAfterReopening();
+    }
+
+    @Test
+    void doesNotStartWithoutRoomForTheCopy() throws IOException {
+        space.usableBytes = Compaction.MIN_FREE_BYTES + (1 << 20);
+
+        assertThatIOException()
+                .isThrownBy(this::start)
+                .withMessageMatching(".* needs \\d+ MiB of free disk space, but there are 65 MiB");
+        assertCompleteAlsoAfterReopening();
+    }
+
+    @Test
+    void givesUpAndDeletesTheCopyWhenTheDiskFills() throws IOException {
+        Compaction compaction = start();
+        assertThat(compaction.step()).isFalse();
+        space.usableBytes = 1 << 20;
+
+        assertThatIOException()
+                .isThrownBy(compaction::step)
+                .withMessageContaining("free disk space");
+        assertCompleteAlsoAfterReopening();
+    }
+
+    @Test
+    void endsWhenTheShardCloses() throws IOException {
+        Compaction compaction = start();
+        assertThat(compaction.step()).isFalse();
+        tables.close();
+
+        assertThatIOException().isThrownBy(compaction::step).withMessage("the node is stopping");
+        tables = LmdbTables.open(directory, SETTINGS);
+        assertCompleteAlsoAfterReopening();
+    }
+
+    @Test
+    void waitsForABackupThatReadsTheOldFile() throws IOException {
+        Compaction compaction = start();
+        tables.imaging().open();
+        try {
+            for (int step = 0; step < 100; step++) {
+                assertThat(compaction.step()).isFalse();
+            }
+        } finally {
+            tables.imaging().close();
+        }
+
+        assertThat(compaction.step()).isTrue();
+        assertCompleteAlsoAfterReopening();
+    }
+}
