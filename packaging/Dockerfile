@@ -9,6 +9,8 @@ RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf 
     && useradd --uid 8101 --home-dir /var/lib/coterie coterie \
     && install -d -o coterie -g coterie /var/lib/coterie
 COPY --from=unpacked /opt/coterie /opt/coterie
+# The image also works without the AOT caches.
+RUN /opt/coterie/coterie prepare || true
 ENV PATH=/opt/coterie:$PATH COTERIE_DATA=/var/lib/coterie COTERIE_HTTP=0.0.0.0:8101 COTERIE_PEER=0.0.0.0:9101
 USER 8101
 VOLUME /var/lib/coterie

@@ -21,7 +21,7 @@ final class HelpText {
 
     private static final List<Group> GROUPS =
             List.of(
-                    new Group("Run nodes", "dev", "serve", "config"),
+                    new Group("Run nodes", "dev", "serve", "config", "prepare"),
                     new Group(
                             "Read and write data",
                             "get",

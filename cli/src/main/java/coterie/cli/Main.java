@@ -154,6 +154,7 @@ public final class Main implements Runnable {
                         new CompactCommand(),
                         new RecoverCommand(),
                         new ConfigCommand(),
+                        new PrepareCommand(),
                         new TokenCommand(),
                         new HelpCommand(),
                         new VersionCommand());

@@ -13,6 +13,7 @@ import java.nio.file.Path;
 import java.nio.file.attribute.FileTime;
 import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Instant;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -22,6 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** The script {@code ./coterie}, on machines of all kinds. */
@@ -89,6 +91,35 @@ class LauncherTest {
                         thisBuild("-XX:MaxRAM=16g -XX:+PrintFlagsFinal"),
                         "exec \"$0\" " + command + " --help");
         assertThat(ended.out()).containsPattern(" MaxHeapSize += " + (8L << 30));
+    }
+
+    @ParameterizedTest
+    @CsvSource({"1g, 512", "4g, 1024", "64g, 8192", "1024g, 32768"})
+    void theHeapOfANodeFollowsTheMemory(String memory, long heapMib) throws Exception {
+        Ended ended =
+                shell(
+                        SCRIPT,
+                        thisBuild("-XX:MaxRAM=" + memory + " -XX:+PrintFlagsFinal"),
+                        "exec \"$0\" serve --help");
+
+        assertThat(ended.out()).containsPattern(" MaxHeapSize += " + (heapMib << 20) + " ");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"COTERIE_JAVA_OPTS", "JDK_JAVA_OPTIONS", "JAVA_TOOL_OPTIONS"})
+    void theUsersFlagsWinWhereverTheyAreSet(String variable) throws Exception {
+        Map<String, String> environment = new HashMap<>(thisBuild(""));
+        environment.put(
+                variable,
+                "-XX:MaxRAM=8g -XX:MaxRAMPercentage=25 -XX:+UseG1GC -XX:FreqInlineSize=99 -XX:+EliminateAllocations -XX:+PrintFlagsFinal");
+
+        Ended ended = shell(SCRIPT, environment, "exec \"$0\" serve --help");
+
+        assertThat(ended.printed())
+                .containsPattern(" MaxHeapSize += " + (2L << 30) + " ")
+                .containsPattern(" UseG1GC += true")
+                .containsPattern(" FreqInlineSize += 99 ")
+                .containsPattern(" EliminateAllocations += true");
     }
 
     /** A cluster of one for those commands that need some. */
@@ -210,7 +241,9 @@ class LauncherTest {
     private Path jdkThatPrints() throws IOException {
         Path home = Files.createDirectories(dir.resolve("some JDK"));
         Path bin = Files.createDirectories(home.resolve("bin"));
-        Files.writeString(home.resolve("release"), "JAVA_VERSION=\"25.0.1\"\n");
+        Files.writeString(
+                home.resolve("release"),
+                "JAVA_RUNTIME_VERSION=\"25.0.1+8\"\nJAVA_VERSION=\"25.0.1\"\n");
         for (String program : List.of("java", "javac")) {
             Files.writeString(bin.resolve(program), "#!/bin/sh\nprintf '%s\\n' \"$@\"\n");
             Files.setPosixFilePermissions(
@@ -260,6 +293,36 @@ class LauncherTest {
                         "serve",
                         "--id",
                         "a  node");
+    }
+
+    @Test
+    void anAotCacheIsUsedOnlyWithItsJdkAndUnlessTheUserChoosesAnArchive() throws Exception {
+        Path root = builtProject();
+        Path jars = root.resolve("target/launcher/node");
+        Files.createFile(jars.resolve("node-25.0.1+8.aot"));
+        Files.createFile(jars.resolve("client-25+36.aot"));
+
+        assertThat(javaTold(root, "serve").out().lines())
+                .contains("-XX:AOTCache=" + jars.resolve("node-25.0.1+8.aot"))
+                .noneMatch(flag -> flag.startsWith("-XX:SharedArchiveFile"));
+        assertThat(javaTold(root, "get b k").out())
+                .contains("client.jsa")
+                .doesNotContain("AOTCache");
+        Map<String, String> noSharing =
+                Map.of("JAVA_HOME", jdkThatPrints().toString(), "COTERIE_JAVA_OPTS", "-Xshare:off");
+        assertThat(shell(root.resolve("coterie"), noSharing, "exec \"$0\" serve").printed())
+                .doesNotContain("AOTCache", "SharedArchiveFile");
+    }
+
+    @Test
+    void aFailedPreparationLeavesNoCache() throws Exception {
+        Path root = builtProject();
+
+        Ended ended = javaTold(root, "prepare");
+
+        assertThat(ended.status()).isEqualTo(2);
+        assertThat(ended.err()).contains("Coterie runs without them", "prepare-25.0.1+8.aot.log");
+        assertThat(javaTold(root, "serve").out()).doesNotContain("AOTCache");
     }
 
     @Test

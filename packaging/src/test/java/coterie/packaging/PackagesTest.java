@@ -109,6 +109,22 @@ class PackagesTest {
     }
 
     @Test
+    void aPreparedArchiveRunsWithItsCachesAndAlsoWithDamagedOnes() throws Exception {
+        Path home = directory.resolve("my apps/coterie-" + Shell.VERSION);
+        Shell shell = new Shell(directory).with("LAUNCHER", home.resolve("coterie"));
+        shell.run(
+                "mkdir 'my apps'; tar -xzf \"$SOURCES/target/coterie-$VERSION.tar.gz\" -C 'my apps'");
+
+        shell.run("\"$LAUNCHER\" prepare");
+
+        // In this mode the JVM fails if it cannot use its cache.
+        assertServes(shell.with("_JAVA_OPTIONS", "-XX:AOTMode=on"), "dev --http-port 0");
+        shell.run(
+                "for cache in my*/*/lib/node/*.aot; do test -s \"$cache\"; echo damaged >\"$cache\"; done");
+        assertServes(shell, "dev --http-port 0");
+    }
+
+    @Test
     void theDebianPackageInstallsIntoAnEmptyRootAndItsUnitRunsANode() throws Exception {
         Path root = directory.resolve("root");
         Shell shell = new Shell(directory).with("LAUNCHER", root.resolve("usr/bin/coterie"));

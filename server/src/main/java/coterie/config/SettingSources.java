@@ -24,6 +24,7 @@ public final class SettingSources {
             List.of(
                     "COTERIE_JAVA_OPTS",
                     "COTERIE_CLASSPATH",
+                    "COTERIE_PREPARE",
                     "COTERIE_URL",
                     "COTERIE_CONFIG",
                     "COTERIE_TOKEN",

@@ -33,7 +33,7 @@ final class KeyCountExperiment {
      * limited: one that grows beyond the limit is killed.
      */
     private static final List<String> WHOLE_HEAP =
-            List.of("env", "COTERIE_JAVA_OPTS=-Xms1g -XX:+AlwaysPreTouch");
+            List.of("env", "COTERIE_JAVA_OPTS=-Xms1g -Xmx1g -XX:+AlwaysPreTouch");
 
     private final Testbed ground;
     private final List<String> remarks = new ArrayList<>();
