@@ -24,6 +24,9 @@ import picocli.CommandLine.Command;
         mixinStandardHelpOptions = true)
 final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
+    /** With fewer, one partition more or less changes a member's load by over 12 %. */
+    private static final int MIN_PARTITIONS_PER_MEMBER = 8;
+
     private static final Duration FORECAST_INTERVAL = Duration.ofSeconds(1);
 
     StatusCommand() {
@@ -48,6 +51,7 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 .column("PEER", Member::peer)
                 .lines()
                 .forEach(console::line);
+        warnOfFewPartitions(cluster);
         change(cluster).forEach(console::line);
         console.line("");
         Map<String, NodeDocument> reports = reports(cluster);
@@ -61,6 +65,21 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
                 .column("RECLAIMABLE", node -> PlanText.bytes(node.storage().reclaimableBytes()))
                 .lines()
                 .forEach(console::line);
+    }
+
+    private static void warnOfFewPartitions(ClusterDocument cluster) {
+        long owners =
+                cluster.members().stream()
+                        .filter(member -> !member.state().equals("removed"))
+                        .count();
+        if (owners > 1 && cluster.partitions() < MIN_PARTITIONS_PER_MEMBER * owners) {
+            System.err.println(
+                    ("warning: %s partitions are too few for %s members to share the load evenly; %s are needed. To get more, use export-all and import-all to move to a new cluster.")
+                            .formatted(
+                                    cluster.partitions(),
+                                    owners,
+                                    MIN_PARTITIONS_PER_MEMBER * owners));
+        }
     }
 
     /** Asks a second time only if there is something to repair. */

@@ -65,7 +65,7 @@ class AccessTest {
                 boolean ofKeys = path.matches("/v1/(kv|siblings|strong|locks|changes)/.*");
                 boolean ofAdmins =
                         path.matches("/v1/(tokens|node/b).*")
-                                || (!reads && path.matches("/v1/(cluster|buckets|anti).*"));
+                                || (!reads && path.matches("/v1/(cluster|buckets|anti|node).*"));
                 Predicate<String> isForbidden =
                         token -> api.request(method.name(), path, token).status() == 403;
 

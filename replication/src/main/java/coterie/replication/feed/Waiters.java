@@ -76,7 +76,7 @@ final class Waiters {
      */
     @Nullable Waiter add(
             Topic topic, @Nullable Stamp known, int waitMillis, Consumer<Stamp> reply) {
-        if (count == MAX_WAITERS) {
+        if (count == shard.scaledSize(MAX_WAITERS)) {
             return null;
         }
         if (count++ == 0) {

@@ -60,7 +60,7 @@ public final class Coordinator {
         this.replica = replica;
         this.forgotten = forgotten;
         this.hintKeeping = new HintWriter(shard);
-        this.forwarded = new ForwardedRequests(shard.environment(), shard::happened);
+        this.forwarded = new ForwardedRequests(shard);
     }
 
     ShardContext shard() {

@@ -19,9 +19,15 @@ public final class ForwardedRequests {
 
     private final Environment environment;
     private final EventListener events;
+    private final int capacity;
     private final RecentReplies recent = new RecentReplies();
 
-    public ForwardedRequests(Environment environment, EventListener events) {
+    public ForwardedRequests(ShardContext shard) {
+        this(shard.environment(), shard::happened, shard.scaledSize(MAX_REMEMBERED));
+    }
+
+    ForwardedRequests(Environment environment, EventListener events, int capacity) {
+        this.capacity = capacity;
         this.environment = environment;
         this.events = events;
     }
@@ -62,7 +68,7 @@ public final class ForwardedRequests {
         while (recent.size() > 0 && now - recent.oldestNanos() >= REMEMBERED_NANOS) {
             recent.forgetOldest();
         }
-        if (recent.size() == MAX_REMEMBERED) {
+        if (recent.size() == capacity) {
             events.happened(Event.FORWARD_FORGOTTEN);
             recent.forgetOldest();
         }

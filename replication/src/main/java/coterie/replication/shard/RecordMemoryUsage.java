@@ -37,6 +37,11 @@ public final class RecordMemoryUsage {
         ownBytes = before + moreBytes;
     }
 
+    /** The bound, divided among the shards. */
+    long bytesPerShard() {
+        return maxBytes / all.size();
+    }
+
     private long bytes() {
         long sum = 0;
         for (int i = 0; i < all.size(); i++) {

@@ -26,6 +26,9 @@ public final class ShardContext {
     /** How often a cluster's first requests look whether the copies are agreed on. */
     private static final long PAUSE_NANOS = 10_000_000L;
 
+    private static final long AMPLE_SHARD_BYTES = 128L << 20;
+    private static final int MAX_SIZE_REDUCTION = 32;
+
     private final NodePort node;
     private final NodeSettings settings;
     private final ShardParts parts;
@@ -268,5 +271,14 @@ public final class ShardContext {
             fetchRing(from);
         }
         return isToCome;
+    }
+
+    /**
+     * The size of one of this shard's caches or tables. It is reduced where many shards share a
+     * small heap.
+     */
+    public int scaledSize(int fullSize) {
+        double share = (double) heldRecords.bytesPerShard() / AMPLE_SHARD_BYTES;
+        return (int) (fullSize * Math.clamp(share, 1.0 / MAX_SIZE_REDUCTION, 1));
     }
 }

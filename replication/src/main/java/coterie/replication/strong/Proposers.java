@@ -37,7 +37,7 @@ final class Proposers implements KeyProposer.Owner {
     static final long CALL_NANOS = 10_000_000_000L;
 
     /** What the suspended proposers may weigh: enough for about 45,000 keys. */
-    private static final long SUSPENDED_BYTES = 16L << 20;
+    private static final int SUSPENDED_BYTES = 16 << 20;
 
     /** About what an entry of the cache takes beside the bytes of its key and its state. */
     private static final int ENTRY_BYTES = 224;
@@ -52,17 +52,18 @@ final class Proposers implements KeyProposer.Owner {
     private volatile int waitingKeys;
 
     /** What spares a key's next round its first phase, as bytes because they take half the room. */
-    private final Cache<Key, byte[]> suspended =
-            Caffeine.newBuilder()
-                    .executor(Runnable::run)
-                    .maximumWeight(SUSPENDED_BYTES)
-                    .weigher((Key key, byte[] chosen) ->
-                            ENTRY_BYTES + key.bytes().length + chosen.length)
-                    .build();
+    private final Cache<Key, byte[]> suspended;
 
     Proposers(ShardContext shard, StrongReplica replica) {
         this.shard = shard;
         this.replica = replica;
+        this.suspended =
+                Caffeine.newBuilder()
+                        .executor(Runnable::run)
+                        .maximumWeight(shard.scaledSize(SUSPENDED_BYTES))
+                        .weigher((Key key, byte[] chosen) ->
+                                ENTRY_BYTES + key.bytes().length + chosen.length)
+                        .build();
         this.ballots = new BallotGenerator(shard.environment().random());
     }
 

@@ -49,7 +49,7 @@ final class StrongCoordinator {
         this.proposers = proposers;
         this.archive = new ReceiptArchive(shard, proposers);
         this.queues = new KeyQueues(shard.environment(), cleanup, this::proposeHere);
-        this.forwarded = new ForwardedRequests(shard.environment(), shard::happened);
+        this.forwarded = new ForwardedRequests(shard);
     }
 
     /** Carries out a client's request. */

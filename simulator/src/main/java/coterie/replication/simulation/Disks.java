@@ -181,8 +181,12 @@ final class Disks {
         return diskOf(key).corruptHint(target, key);
     }
 
-    /** Loses the record of the key, and nobody notices. Returns whether there was one. */
+    /**
+     * Loses the record of the key, and the saved Merkle trees that count it. Returns whether there
+     * was one.
+     */
     boolean lose(Key key) {
+        diskOf(key).loseTrees();
         return diskOf(key).lose(partitioner.of(key), key);
     }
 

@@ -36,7 +36,7 @@ class HintSessionTest {
     }
 
     @ParameterizedTest
-    @CsvSource({"8, 32", "1048576, 4"})
+    @CsvSource({"8, 128", "1048576, 4"})
     void aSilentTargetIsSentOneWindowAndCountsAsStuck(int bytes, int most) {
         stage.distort(_ -> null);
 
@@ -51,11 +51,11 @@ class HintSessionTest {
     void aSlowTargetDoesNotCountAsStuckThoughTheWindowIsFullAtTheEnd() {
         stage.delayTwo(LONGEST_MILLIS * 2 / 3);
 
-        deliver(100, 8);
+        deliver(400, 8);
         stage.pass(LONGEST_MILLIS + 1);
 
-        assertThat(stage.count(Event.HINT_DELIVERED)).isEqualTo(32);
-        assertThat(stage.said(ShardFixture.ONE, PeerRequest.Deliver.class)).hasSize(64);
+        assertThat(stage.count(Event.HINT_DELIVERED)).isEqualTo(128);
+        assertThat(stage.said(ShardFixture.ONE, PeerRequest.Deliver.class)).hasSize(256);
         assertThat(wentWell).containsExactly(true);
     }
 }

@@ -31,7 +31,10 @@ class ForwardedRequestsTest {
     private final List<Long> carriedOut = new ArrayList<>();
     private final List<PeerReply> answers = new ArrayList<>();
     private final ForwardedRequests writes =
-            new ForwardedRequests(clock, event -> events.merge(event, 1, Integer::sum));
+            new ForwardedRequests(
+                    clock,
+                    event -> events.merge(event, 1, Integer::sum),
+                    ForwardedRequests.MAX_REMEMBERED);
 
     @Test
     void aDuplicateFindsTheFirstAnswer() {

@@ -209,14 +209,15 @@ public final class DataDirectory implements AutoCloseable {
 
     private StorageSettings ofOneShard() {
         int shards = label.shards().shards();
+        long heapBytes = Runtime.getRuntime().maxMemory();
+        StorageSettings.QueueBounds queue = settings.queue();
         return settings.withHintBytes(settings.hintBytes() / shards)
-                .withOverlayBytes(
-                        overlayBytes(
-                                Runtime.getRuntime().maxMemory(), shards, settings.overlayBytes()));
+                .withQueue(queue.updates(), shareOfHeap(heapBytes, shards, queue.bytes()))
+                .withOverlayBytes(shareOfHeap(heapBytes, shards, settings.overlayBytes()));
     }
 
     /** A shard's part of the memory, and no more than so much. */
-    static long overlayBytes(long memoryBytes, int shards, long maxBytes) {
+    static long shareOfHeap(long memoryBytes, int shards, long maxBytes) {
         long least = Math.min(MIN_OVERLAY_BYTES, maxBytes);
         return Math.clamp(memoryBytes / MEMORY_PART / shards, least, maxBytes);
     }

@@ -82,10 +82,10 @@ final class DataDirectoryTest {
     @Test
     void whatGathersBeforeItGoesIntoLmdbIsAPartOfTheMemory() {
         long mib = 1 << 20;
-        assertThat(DataDirectory.overlayBytes(128 * mib, 2, 16 * mib)).isEqualTo(8 * mib);
-        assertThat(DataDirectory.overlayBytes(8_192 * mib, 2, 16 * mib)).isEqualTo(16 * mib);
-        assertThat(DataDirectory.overlayBytes(256 * mib, 64, 16 * mib)).isEqualTo(mib);
-        assertThat(DataDirectory.overlayBytes(512 * mib, 2, 100)).isEqualTo(100);
+        assertThat(DataDirectory.shareOfHeap(128 * mib, 2, 16 * mib)).isEqualTo(8 * mib);
+        assertThat(DataDirectory.shareOfHeap(8_192 * mib, 2, 16 * mib)).isEqualTo(16 * mib);
+        assertThat(DataDirectory.shareOfHeap(256 * mib, 64, 16 * mib)).isEqualTo(mib);
+        assertThat(DataDirectory.shareOfHeap(512 * mib, 2, 100)).isEqualTo(100);
     }
 
     @Test
