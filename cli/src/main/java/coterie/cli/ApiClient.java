@@ -11,11 +11,14 @@ import coterie.ring.Key;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.Collections;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.UUID;
+import java.util.WeakHashMap;
 import java.util.concurrent.CompletionException;
 import java.util.function.Supplier;
 import java.util.regex.Pattern;
@@ -44,6 +47,9 @@ final class ApiClient {
     /** What proxies remove when they normalize a path: empty segments, {@code .} and {@code ..}. */
     private static final Pattern FRAGILE_KEY = Pattern.compile("^/|//|(^|/)\\.\\.?(/|\\z)");
 
+    private static final Set<Coterie> OPEN =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
     private final Coterie client;
     private volatile boolean keepsPaths;
 
@@ -59,6 +65,12 @@ final class ApiClient {
         // threads.
         LoggerFactory.getILoggerFactory();
         this.client = client;
+        OPEN.add(client);
+    }
+
+    /** An exiting JVM waits 300 ms for the selector thread of an open HTTP client. */
+    static void closeAll() {
+        OPEN.forEach(Coterie::close);
     }
 
     /** A command tries each node once, and leaves the rest to whoever runs it. */

@@ -83,7 +83,9 @@ public final class Main implements Runnable {
             System.exit(USAGE);
         }
         ownsProcess = true;
-        System.exit(run(args));
+        int status = run(args);
+        ApiClient.closeAll();
+        System.exit(status);
     }
 
     /**

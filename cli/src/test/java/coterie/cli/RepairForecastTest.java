@@ -14,7 +14,8 @@ class RepairForecastTest {
 
     private static final ClusterDocument CLUSTER =
             read(
-                    "{\"partitions\":64,\"members\":[{\"id\":\"n1\",\"partitions\":32},{\"id\":\"n2\",\"partitions\":32}]}",
+                    "{\"partitions\":64,\"members\":[{\"id\":\"n1\",\"partitions\":32},"
+                            + "{\"id\":\"n2\",\"partitions\":32}]}",
                     ClusterDocument.class);
 
     private static <T> T read(String json, Class<T> type) {
@@ -23,7 +24,8 @@ class RepairForecastTest {
 
     private static List<RepairForecast.Backlog> backlogs(int hints, int keys) {
         String holder =
-                "{\"storage\":{\"keys\":9000},\"hints\":[{\"target\":\"n2\",\"hints\":%d},{\"target\":\"silent\",\"hints\":5}]}";
+                "{\"storage\":{\"keys\":9000},\"hints\":[{\"target\":\"n2\",\"hints\":%d},"
+                        + "{\"target\":\"silent\",\"hints\":5}]}";
         String empty = "{\"storage\":{\"keys\":%d},\"unverified\":[{\"target\":\"n2\"}]}";
         return RepairForecast.backlogs(
                 CLUSTER,

@@ -10,7 +10,6 @@ import coterie.replication.message.PeerRequest;
 import coterie.replication.message.PeerRequest.ReportRequest;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.ReplicateDelta;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.repair.AntiEntropy;
 import coterie.replication.repair.RepairContext;
@@ -131,7 +130,7 @@ public final class Shard {
         switch (request) {
             case PeerRequest.Read read -> replica.read(from, read);
             case PeerRequest.Replicate replicate -> replica.replicate(from, replicate);
-            case ReplicateDelta delta -> replica.replicate(from, delta);
+            case PeerRequest.ReplicateDelta delta -> replica.replicate(from, delta);
             case PeerRequest.Deliver deliver -> replica.deliver(from, deliver);
             case PeerRequest.ForwardWrite write -> coordinator.forwarded(from, write);
             case PeerRequest.ListKeys list -> replica.list(from, list);

@@ -3,7 +3,6 @@ package coterie.benchmarks.prices;
 import coterie.replication.message.Message;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
-import coterie.replication.message.ReplicateDelta;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.PeerListener;
 import coterie.ring.NodeId;
@@ -72,7 +71,10 @@ final class DelayedWires implements TransportInterceptor {
     /** The link's delay for such a message, or null where it is no part of a read or a write. */
     private @Nullable DelayDistribution of(Message message) {
         return switch (message) {
-            case PeerRequest.Replicate _, ReplicateDelta _, PeerRequest.ForwardWrite _ -> writes;
+            case PeerRequest.Replicate _,
+                    PeerRequest.ReplicateDelta _,
+                    PeerRequest.ForwardWrite _ ->
+                    writes;
             case PeerRequest.Read _,
                     PeerReply.ReadReply _,
                     PeerReply.Stored _,

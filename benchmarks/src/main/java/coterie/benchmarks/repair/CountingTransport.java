@@ -6,7 +6,6 @@ import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.ReplicateDelta;
 import coterie.simulator.Frames;
 import coterie.simulator.Network;
 import coterie.simulator.VirtualTime;
@@ -58,7 +57,7 @@ final class CountingTransport {
             case PeerRequest.Read _,
                     PeerReply.ReadReply _,
                     PeerRequest.Replicate _,
-                    ReplicateDelta _,
+                    PeerRequest.ReplicateDelta _,
                     PeerReply.Stored _ ->
                     RepairTraffic.OBJECTS;
             default -> throw new IllegalStateException("no part of an exchange: " + message);

@@ -79,7 +79,8 @@ public final class MessageCodec {
         return switch (kind) {
             case PeerRequest.Read.KIND -> PeerRequest.Read.decode(id, epoch, in);
             case PeerRequest.Replicate.KIND -> PeerRequest.Replicate.decode(id, epoch, in);
-            case ReplicateDelta.KIND -> ReplicateDelta.decode(id, epoch, in);
+            case PeerRequest.ReplicateDelta.KIND ->
+                    PeerRequest.ReplicateDelta.decode(id, epoch, in);
             case PeerRequest.ForwardWrite.KIND -> PeerRequest.ForwardWrite.decode(id, epoch, in);
             case PeerRequest.ListKeys.KIND -> PeerRequest.ListKeys.decode(id, epoch, in);
             case PeerRequest.Deliver.KIND -> PeerRequest.Deliver.decode(id, epoch, in);
@@ -130,6 +131,13 @@ public final class MessageCodec {
                     RegisterReply.AcceptorResponse.decode(id, epoch, in);
             case RegisterReply.ProposeReply.KIND ->
                     RegisterReply.ProposeReply.decode(id, epoch, in);
+            default -> ofMembership(kind, id, epoch, in);
+        };
+    }
+
+    private static @Nullable Message ofMembership(int kind, long id, Epoch epoch, Input in)
+            throws MalformedException {
+        return switch (kind) {
             case Gossip.Ping.KIND -> Gossip.Ping.decode(id, epoch, in);
             case Gossip.PingRequest.KIND -> Gossip.PingRequest.decode(id, epoch, in);
             case Gossip.PushPull.KIND -> Gossip.PushPull.decode(id, epoch, in);

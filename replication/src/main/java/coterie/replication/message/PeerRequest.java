@@ -23,8 +23,10 @@ import coterie.storage.codec.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
+import java.util.BitSet;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -73,8 +75,7 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
     }
 
     /** A request that stores a record under an ordinary key. */
-    sealed interface Write<R extends PeerReply> extends PeerRequest<R>
-            permits Replicate, ReplicateDelta, Deliver, ForwardWrite {
+    sealed interface Write<R extends PeerReply> extends PeerRequest<R> {
         Key key();
 
         @Override
@@ -229,6 +230,50 @@ public sealed interface PeerRequest<R extends PeerReply> extends Message
             NodeId hintFor = (in.u8() & AS_HINT) != 0 ? MessageFields.node(in) : null;
             SharedRecord record = new SharedRecord(VersionCodec.decodeSiblings(in), copies);
             return new Replicate(id, epoch, key, record, hintFor, timeoutMillis);
+        }
+    }
+
+    /**
+     * A {@link Replicate} to a primary, without the values that it should already have. If it lacks
+     * one, it rejects the request as unsupported and is sent the whole record.
+     */
+    record ReplicateDelta(
+            long id, Epoch epoch, Key key, SiblingsDelta delta, int copies, int timeoutMillis)
+            implements Write<PeerReply.Stored> {
+
+        static final int KIND = 0x0B;
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
+        }
+
+        @Override
+        public Class<PeerReply.Stored> replyType() {
+            return PeerReply.Stored.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putKey(out, key);
+            out.u8(copies);
+            out.u32(timeoutMillis);
+            VersionCodec.encodeOmitted(out, delta);
+            VersionCodec.encode(out, delta.outline());
+        }
+
+        static ReplicateDelta decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.key(in);
+            int copies = MessageFields.copies(in);
+            int timeoutMillis = MessageFields.count(in);
+            BitSet omitted = VersionCodec.decodeOmitted(in);
+            SiblingsDelta delta = new SiblingsDelta(VersionCodec.decodeSiblings(in), omitted);
+            return new ReplicateDelta(id, epoch, key, delta, copies, timeoutMillis);
         }
     }
 

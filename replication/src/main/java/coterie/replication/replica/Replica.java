@@ -7,7 +7,6 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.PeerRequest;
-import coterie.replication.message.ReplicateDelta;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
@@ -103,7 +102,7 @@ public final class Replica {
         }
     }
 
-    public void replicate(NodeId from, ReplicateDelta request) {
+    public void replicate(NodeId from, PeerRequest.ReplicateDelta request) {
         Reason rejection = rejection(request.epoch(), request.key(), shard.self());
         if (rejection != null) {
             reject(from, request, rejection);

@@ -4,7 +4,6 @@ import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
-import coterie.replication.message.ReplicateDelta;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -69,7 +68,7 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         call(
                 to.node(),
                 id ->
-                        new ReplicateDelta(
+                        new PeerRequest.ReplicateDelta(
                                 id,
                                 shard().epoch(),
                                 key,

@@ -136,7 +136,7 @@ final class MessageExamples {
         Key key = Key.of(BUCKETS.from(random), KEYS.from(random));
         int copies = random.nextInt(1, 10);
         int timeoutMillis = random.nextInt(Integer.MAX_VALUE);
-        return switch (random.nextInt(9)) {
+        return switch (random.nextInt(10)) {
             case 5, 6 -> RepairExamples.request(id, epoch, random);
             case 7 ->
                     random.nextBoolean()
@@ -164,21 +164,16 @@ final class MessageExamples {
                                 : new VersionDigest(random.nextLong(), random.nextLong()));
             }
             case 1 ->
-                    random.nextInt(3) == 0
-                            ? new ReplicateDelta(
-                                    id,
-                                    epoch,
-                                    key,
-                                    delta(siblings(random), random),
-                                    copies,
-                                    timeoutMillis)
-                            : new PeerRequest.Replicate(
-                                    id,
-                                    epoch,
-                                    key,
-                                    new SharedRecord(siblings(random), copies),
-                                    random.nextBoolean() ? NODES.from(random) : null,
-                                    timeoutMillis);
+                    new PeerRequest.Replicate(
+                            id,
+                            epoch,
+                            key,
+                            new SharedRecord(siblings(random), copies),
+                            random.nextBoolean() ? NODES.from(random) : null,
+                            timeoutMillis);
+            case 9 ->
+                    new PeerRequest.ReplicateDelta(
+                            id, epoch, key, delta(siblings(random), random), copies, timeoutMillis);
             case 2 ->
                     new PeerRequest.ForwardWrite(
                             id,

@@ -94,7 +94,7 @@ class MessageLayoutTest {
                 new PeerRequest.Replicate(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), N2, 2_000),
                 "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "01" + "026e32" + SIBLINGS_BYTES);
         assertLayout(
-                new ReplicateDelta(
+                new PeerRequest.ReplicateDelta(
                         ID,
                         EPOCH,
                         KEY,

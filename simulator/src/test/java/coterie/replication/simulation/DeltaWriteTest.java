@@ -3,7 +3,6 @@ package coterie.replication.simulation;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.message.PeerRequest;
-import coterie.replication.message.ReplicateDelta;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
@@ -36,7 +35,9 @@ class DeltaWriteTest {
         recordWrites();
         write(0, "a", 3);
         write(1, "b", 3);
-        assertThat(sent).containsExactly(ReplicateDelta.class, ReplicateDelta.class);
+        assertThat(sent)
+                .containsExactly(
+                        PeerRequest.ReplicateDelta.class, PeerRequest.ReplicateDelta.class);
         write(2, "c", 3);
 
         Siblings before = nodes.stored(0);
@@ -55,7 +56,9 @@ class DeltaWriteTest {
 
         assertThat(sent)
                 .containsExactly(
-                        ReplicateDelta.class, ReplicateDelta.class, PeerRequest.Replicate.class);
+                        PeerRequest.ReplicateDelta.class,
+                        PeerRequest.ReplicateDelta.class,
+                        PeerRequest.Replicate.class);
         assertThat(nodes.stored(2)).isEqualTo(nodes.stored(0));
         assertThat(nodes.stored(2).sizeBytes()).isEqualTo(2_000);
     }

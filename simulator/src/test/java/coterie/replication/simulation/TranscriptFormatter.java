@@ -16,7 +16,6 @@ import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
-import coterie.replication.message.ReplicateDelta;
 import coterie.replication.message.RingReport;
 import coterie.replication.message.WitnessReply;
 import coterie.replication.message.WitnessRequest;
@@ -56,23 +55,9 @@ final class TranscriptFormatter {
 
     String of(Message message) {
         return switch (message) {
-            case ReplicateDelta _,
-                    PeerRequest.OfFeed<?> _,
-                    PeerReply.ChangePage _,
-                    PeerReply.Stamped _ ->
-                    message.getClass().getSimpleName();
             case PeerRequest.Read read ->
                     "Read " + read.key() + (read.withHints() ? ", hints as well" : "");
-            case PeerRequest.Replicate replicate ->
-                    "Replicate "
-                            + replicate.key()
-                            + " "
-                            + of(replicate.record().siblings())
-                            + ", copies "
-                            + replicate.record().copies()
-                            + (replicate.hintFor() == null
-                                    ? ""
-                                    : ", a hint for " + replicate.hintFor());
+            case PeerRequest.Replicate replicate -> of(replicate);
             case PeerRequest.Deliver deliver ->
                     "Deliver " + deliver.key() + " " + of(deliver.record().siblings());
             case PeerRequest.ForwardWrite write ->
@@ -113,9 +98,16 @@ final class TranscriptFormatter {
                     "Delivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
             case PeerReply.Forwarded forwarded -> "Forwarded " + of(forwarded.outcome());
             case PeerReply.Keys keys -> "Keys, " + keys.keys().size() + " of them";
-            case PeerReply.Present _, PeerReply.TraceSteps _, PeerReply.Reported _ ->
+            case PeerRequest.ReplicateDelta _,
+                    PeerRequest.OfFeed<?> _,
+                    PeerReply.ChangePage _,
+                    PeerReply.Stamped _,
+                    PeerReply.Present _,
+                    PeerReply.TraceSteps _,
+                    PeerReply.Reported _,
+                    Gossip _ ->
                     message.getClass().getSimpleName();
-            case Gossip gossip -> gossip.getClass().getSimpleName();
+
             case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();
             case RingReport report -> "RingReport of epoch " + report.epoch();
             case LeaseGrant grant -> "LeaseGrant" + (grant.given() ? "" : ", none");
@@ -125,6 +117,16 @@ final class TranscriptFormatter {
             case RepairReply repair -> of(repair);
             case PeerReply.Refused rejected -> "Refused " + rejected.reason();
         };
+    }
+
+    private String of(PeerRequest.Replicate replicate) {
+        return "Replicate "
+                + replicate.key()
+                + " "
+                + of(replicate.record().siblings())
+                + ", copies "
+                + replicate.record().copies()
+                + (replicate.hintFor() == null ? "" : ", a hint for " + replicate.hintFor());
     }
 
     private static String of(RepairRequest<?> request) {
