@@ -9,6 +9,7 @@ package coterie.storage;
 public sealed interface TableScan<P>
         permits Scan,
                 CellScan,
+                CellLookup,
                 TombstoneScan,
                 ExpiryScan,
                 HintScan,

@@ -20,9 +20,12 @@ import coterie.storage.UpdateOutcome.Cause;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What every {@link StorageEngine} promises of cells. */
 public abstract class CellContract {
@@ -238,6 +241,26 @@ public abstract class CellContract {
         assertThat(probe.scan(new CellListing(keys, 1 << 20)).page().entries())
                 .extracting(CellScan.Entry::key)
                 .containsExactly(KEYS.get(1));
+    }
+
+    @ParameterizedTest
+    @ValueSource(longs = {1, 1 << 20})
+    void aLookupReturnsOnlyTheCellsWithTheHashes(long maxBytes) {
+        KEYS.forEach(key -> probe.change(PARTITION, put(key, "v")));
+        List<Key> wanted = KEYS.stream().sorted(Scan.ORDER).skip(1).toList();
+        long[] hashes =
+                LongStream.concat(LongStream.of(0), wanted.stream().mapToLong(Key::hash)).toArray();
+
+        List<Key> found = new ArrayList<>();
+        Key after = null;
+        do {
+            Page<CellScan.Entry, Key> page =
+                    probe.scan(new CellLookup(PARTITION, hashes, after, maxBytes));
+            page.entries().forEach(entry -> found.add(entry.key()));
+            after = page.resumeAfter();
+        } while (after != null);
+
+        assertThat(found).isEqualTo(wanted).hasSizeGreaterThan(1);
     }
 
     @Test

@@ -6,8 +6,8 @@ import coterie.ring.PartitionId;
 /** Receives notice of registers and partitions that need background maintenance. */
 interface MaintenanceListener {
 
-    /** Registers of the partition have changed, so the next sweep has to look at them. */
-    void changed(PartitionId partition);
+    /** The key's register has changed, so the next sweep has to examine it. */
+    void changed(PartitionId partition, Key key);
 
     /** A replica of the key is damaged, or has not voted for what it holds. */
     void repair(Key key);

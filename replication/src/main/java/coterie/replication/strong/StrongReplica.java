@@ -171,7 +171,7 @@ final class StrongReplica {
 
                     @Override
                     public void durable(Optional<AcceptorReply> answer) {
-                        upkeep.changed(partition);
+                        upkeep.changed(partition, request.key());
                         listener.accept(reply(request, answer));
                     }
 

@@ -245,13 +245,13 @@ public final class StrongShard {
     private final class OwnUpkeep implements MaintenanceListener {
 
         @Override
-        public void changed(PartitionId partition) {
-            sweeps.changed(partition);
+        public void changed(PartitionId partition, Key key) {
+            sweeps.changed(partition, key);
         }
 
         @Override
         public void repair(Key key) {
-            changed(shard.rings().partitionOf(key));
+            changed(shard.rings().partitionOf(key), key);
             repair.soon(key);
         }
 

@@ -16,11 +16,13 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.CellListener;
+import coterie.storage.CellLookup;
 import coterie.storage.CellScan;
 import coterie.storage.CellUpdate;
 import coterie.storage.Cells;
 import coterie.storage.Page;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
@@ -31,9 +33,9 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One repair pass over this node's registers of a partition, within the background budget. It
- * repairs registers that are corrupt here or stale elsewhere, and removes those that are no longer
- * needed.
+ * One repair pass over some or all of this node's registers of a partition, within the background
+ * budget. It repairs registers that are corrupt here or stale elsewhere, and removes those that are
+ * no longer needed.
  */
 final class Sweep {
 
@@ -48,8 +50,9 @@ final class Sweep {
     private final PartitionId partition;
     private final PartitionState state;
     private final boolean salvages;
+    private final Consumer<Key> unfinished;
     private LongConsumer nextPage = _ -> {};
-    private boolean isClean = true;
+
     private long dueMillis = Long.MAX_VALUE;
     private int unrepaired;
     private int tasks;
@@ -57,22 +60,25 @@ final class Sweep {
     /**
      * The result of a sweep.
      *
-     * @param isClean whether further sweeps have nothing to do until a register changes
+     * @param isComplete false if its epoch has ended meanwhile
      * @param unrepaired how many keys could not be repaired
      * @param dueMillis when to sweep again for tombstones that a feed retains, by the wall clock
      */
-    record Result(boolean isClean, int unrepaired, long dueMillis) {}
+    record Result(boolean isComplete, int unrepaired, long dueMillis) {}
 
     /**
      * @param state at the shard's epoch: whole, or of a node that has no part
      * @param salvages whether an operator has accepted the loss of what cannot be repaired
+     * @param unfinished receives the keys that the next sweep has to examine again
      */
     Sweep(
             ShardContext shard,
             RegisterRepair repair,
             PartitionId partition,
             PartitionState state,
-            boolean salvages) {
+            boolean salvages,
+            Consumer<Key> unfinished) {
+        this.unfinished = unfinished;
         this.shard = shard;
         this.repair = repair;
         this.partition = partition;
@@ -80,6 +86,26 @@ final class Sweep {
         this.salvages = salvages;
     }
 
+    /** Examines the registers whose keys have these hashes, which are in unsigned order. */
+    void start(long[] hashes, Consumer<Result> listener) {
+        lookUp(hashes, 0, listener);
+    }
+
+    private void lookUp(long[] hashes, int from, Consumer<Result> listener) {
+        if (from == hashes.length || !isCurrent()) {
+            listener.accept(result());
+            return;
+        }
+        long[] some =
+                Arrays.copyOfRange(hashes, from, Math.min(hashes.length, from + STEP_REGISTERS));
+        new PageLoop<CellScan.Entry>(
+                        shard,
+                        after -> new CellLookup(partition, some, after, STEP_BYTES),
+                        this::isCurrent)
+                .run(this::scanned, () -> lookUp(hashes, from + some.length, listener));
+    }
+
+    /** Examines all registers. */
     void start(Consumer<Result> listener) {
         new PageLoop<CellScan.Entry>(
                         shard,
@@ -121,7 +147,9 @@ final class Sweep {
         boolean isUnfinished = TransactionCleanup.isUnfinished(key, register.state());
         long retainedMillis = isTombstone ? cell.retainedMillis(shard, key) : 0;
         boolean isPurgeable = isTombstone && retainedMillis == 0;
-        isClean &= !isPurgeable && !isUnfinished;
+        if (isPurgeable || isUnfinished) {
+            unfinished.accept(key);
+        }
         if (retainedMillis > 0) {
             long pauseMillis =
                     Math.max(retainedMillis, shard.feedRetentionMillis(key) / SWEEPS_PER_RETENTION);
@@ -157,7 +185,10 @@ final class Sweep {
         long _ = shard.budget().spendOnWrite(0);
         Consumer<Boolean> counted =
                 isRepaired -> {
-                    unrepaired += isRepaired ? 0 : 1;
+                    if (!isRepaired) {
+                        unrepaired++;
+                        unfinished.accept(key);
+                    }
                     done();
                 };
         if (mayLose) {
@@ -178,17 +209,18 @@ final class Sweep {
                                         new RegisterRequest.Compare(
                                                 id, shard.epoch(), partition, ballots),
                                 behind -> compared(ballots.keySet(), behind),
-                                _ -> compared(Set.of(), null));
+                                _ -> compared(ballots.keySet(), null));
             }
         }
     }
 
     private void compared(Set<Key> told, RegisterReply.@Nullable Behind behind) {
         if (behind != null) {
-            isClean &= behind.keys().isEmpty();
-            behind.keys().stream().filter(told::contains).forEach(key -> repair(key, false));
+            behind.keys().stream()
+                    .filter(told::contains)
+                    .forEach(unfinished.andThen(key -> repair(key, false)));
         } else {
-            isClean = false;
+            told.forEach(unfinished);
         }
         done();
     }
@@ -201,7 +233,9 @@ final class Sweep {
         CellAcceptors acceptors = CellAcceptors.now(shard);
         Consumer<Boolean> removed =
                 isRemoved -> {
-                    isClean &= isRemoved;
+                    if (!isRemoved) {
+                        keys.forEach(unfinished);
+                    }
                     done();
                 };
         shard.engine()
@@ -233,7 +267,7 @@ final class Sweep {
     /** What it found in an epoch that has ended says nothing of the present one. */
     private Result result() {
         return isCurrent()
-                ? new Result(isClean && unrepaired == 0, unrepaired, dueMillis)
+                ? new Result(true, unrepaired, dueMillis)
                 : new Result(false, 0, Long.MAX_VALUE);
     }
 

@@ -5,8 +5,9 @@ import coterie.replication.register.PartitionState.Part;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
 import coterie.ring.PartitionId;
-import java.util.LinkedHashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -16,8 +17,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Schedules sweeps, one partition at a time. A partition is swept after a start or a ring change,
- * daily to detect corruption, and in each anti-entropy round if its registers have changed.
+ * Schedules sweeps, one partition at a time. A whole partition is swept after a start or a ring
+ * change, and daily to detect corruption. Each anti-entropy round sweeps the registers that have
+ * changed.
  */
 final class SweepScheduler {
 
@@ -31,10 +33,13 @@ final class SweepScheduler {
 
     private static final long SCRUB_NANOS = 86_400_000_000_000L;
 
+    /** The changed keys that a shard remembers, in 16 MiB. */
+    private static final int MAX_HASHES = 1 << 21;
+
     private final ShardContext shard;
     private final StrongPartitions partitions;
     private final RegisterRepair repair;
-    private final Set<PartitionId> unclean = new LinkedHashSet<>();
+    private final Map<PartitionId, SweepScope> unclean = new LinkedHashMap<>();
     private final JobQueue<PartitionId, Sweep.@Nullable Result> jobs;
     private final Set<PartitionId> toSalvage = new TreeSet<>();
     private final Map<PartitionId, Integer> unrepaired = new TreeMap<>();
@@ -58,7 +63,16 @@ final class SweepScheduler {
     }
 
     void changed(PartitionId partition) {
-        unclean.add(partition);
+        scope(partition).addAll();
+    }
+
+    void changed(PartitionId partition, Key key) {
+        scope(partition).add(key.hash());
+    }
+
+    private SweepScope scope(PartitionId partition) {
+        return unclean.computeIfAbsent(
+                partition, _ -> new SweepScope(shard.scaledSize(MAX_HASHES) / all.size()));
     }
 
     /** An accepted loss covers the damage that the next sweep finds, and none that comes later. */
@@ -95,7 +109,7 @@ final class SweepScheduler {
 
     private void scrub() {
         shard.environment().after(SCRUB_NANOS, this::scrub);
-        unclean.addAll(all);
+        all.forEach(this::changed);
         startRound();
     }
 
@@ -103,10 +117,10 @@ final class SweepScheduler {
         long nowMillis = shard.environment().wallMillis();
         dueMillis.forEach((partition, millis) -> {
             if (millis <= nowMillis) {
-                unclean.add(partition);
+                changed(partition);
             }
         });
-        List.copyOf(unclean).forEach(jobs::add);
+        List.copyOf(unclean.keySet()).forEach(jobs::add);
     }
 
     /** Reports null if the partition cannot be swept now. */
@@ -115,9 +129,24 @@ final class SweepScheduler {
         if (state != null
                 && (state.whole() || state.part() == Part.NONE)
                 && StrongPlacement.isSettled(shard)) {
+            long[] hashes = scope(partition).hashes();
             unclean.remove(partition);
             partitions.checkOwnCell(partition);
-            new Sweep(shard, repair, partition, state, toSalvage.remove(partition)).start(listener);
+            boolean salvages = toSalvage.remove(partition);
+            Sweep sweep =
+                    new Sweep(
+                            shard,
+                            repair,
+                            partition,
+                            state,
+                            salvages,
+                            key -> changed(partition, key));
+            if (hashes == null || salvages) {
+                dueMillis.remove(partition);
+                sweep.start(listener);
+            } else {
+                sweep.start(hashes, listener);
+            }
         } else {
             listener.accept(null);
         }
@@ -127,9 +156,9 @@ final class SweepScheduler {
         if (result == null) {
             return;
         }
-        dueMillis.put(partition, result.dueMillis());
-        if (!result.isClean()) {
-            unclean.add(partition);
+        dueMillis.merge(partition, result.dueMillis(), Math::min);
+        if (!result.isComplete()) {
+            changed(partition);
         }
         if (result.unrepaired() == 0) {
             failures.remove(partition);

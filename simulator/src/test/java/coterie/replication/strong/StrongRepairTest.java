@@ -80,6 +80,28 @@ class StrongRepairTest {
     }
 
     @Test
+    void aRoundComparesOnlyTheRegistersThatHaveChangedAndRepairsThem() {
+        IntStream.range(0, 300).forEach(i -> change(troupe, "n1", "k" + i, "old"));
+        troupe.pass(SWEPT_MILLIS);
+        sweep(troupe, NODES);
+        int earlier = troupe.said("n1", RegisterRequest.Compare.class).size();
+
+        troupe.onArrival((to, message) ->
+                !(to.equals(ScriptedCluster.id("n3")) && message instanceof RegisterRequest<?>));
+        change(troupe, "n1", "k7", "new");
+        sweep(troupe, List.of("n1"));
+        assertThat(values("n3")).doesNotContain("new");
+        troupe.onArrival((_, _) -> true);
+        troupe.pass(SWEPT_MILLIS);
+        sweep(troupe, List.of("n1"));
+
+        assertThat(values("n3")).containsOnlyOnce("new");
+        assertThat(troupe.said("n1", RegisterRequest.Compare.class).stream().skip(earlier))
+                .isNotEmpty()
+                .allSatisfy(compare -> assertThat(compare.ballots()).containsOnlyKeys(key("k7")));
+    }
+
+    @Test
     void aDamagedRegisterIsRepairedThoughNobodyReadsIt() {
         change(troupe, "n1", "k", "v");
         troupe.damage("n2", key("k"));

@@ -6,6 +6,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.Cell;
 import coterie.storage.CellListing;
+import coterie.storage.CellLookup;
 import coterie.storage.CellScan;
 import coterie.storage.ChangeScan;
 import coterie.storage.ExpiryScan;
@@ -134,6 +135,7 @@ final class PageReader {
                     case TombstoneScan scan -> tombstones(scan);
                     case ExpiryScan scan -> expiries(scan);
                     case CellScan scan -> cells(scan);
+                    case CellLookup lookup -> cells(lookup);
                     case CellListing listing -> listedCells(listing);
                     case StampScan scan -> new ChangeRows(rows).stamps(scan);
                     case ChangeScan _ ->
@@ -248,11 +250,50 @@ final class PageReader {
     }
 
     private Page<CellScan.Entry, Key> cells(CellScan scan) {
-        Range range = range(ShardTable.CELLS, scan.partition(), scan.after());
+        return cells(
+                range(ShardTable.CELLS, scan.partition(), scan.after()),
+                scan.maxCells(),
+                scan.maxBytes());
+    }
+
+    private Page<CellScan.Entry, Key> cells(CellLookup lookup) {
+        byte[] partition = RowKeys.partition(lookup.partition());
+        byte[] after =
+                lookup.after() == null
+                        ? null
+                        : KeyCodec.recordKey(lookup.partition(), lookup.after());
+        List<CellScan.Entry> entries = new ArrayList<>();
+        long bytes = 0;
+        for (long hash : lookup.hashes()) {
+            byte[] prefix =
+                    ByteBuffer.allocate(partition.length + Long.BYTES)
+                            .put(partition)
+                            .putLong(hash)
+                            .array();
+            Page<CellScan.Entry, Key> page =
+                    cells(
+                            Range.after(ShardTable.CELLS, prefix, after),
+                            Integer.MAX_VALUE,
+                            lookup.maxBytes());
+            for (CellScan.Entry entry : page.entries()) {
+                entries.add(entry);
+                bytes += entry.cell().sizeBytes();
+            }
+            if (page.resumeAfter() != null) {
+                return new Page<>(entries, page.resumeAfter());
+            }
+            if (bytes >= lookup.maxBytes()) {
+                return new Page<>(entries, entries.getLast().key());
+            }
+        }
+        return new Page<>(entries, null);
+    }
+
+    private Page<CellScan.Entry, Key> cells(Range range, int maxCells, long maxBytes) {
         return walk(
                 range,
-                scan.maxCells(),
-                scan.maxBytes(),
+                maxCells,
+                maxBytes,
                 (row, value) -> {
                     long bytes = (long) row.length + value.remaining();
                     Key key = ReadView.keyOf(row);
