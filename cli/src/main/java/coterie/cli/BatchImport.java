@@ -41,12 +41,15 @@ final class BatchImport {
      * Stores lines of different keys.
      *
      * @param written the contexts of earlier writes, by path
-     * @return the lines that must be stored one by one: strong keys, siblings, and all that were
-     *     rejected
+     * @return the lines that must be stored one by one: strong keys, siblings, maps, and all that
+     *     were rejected
      */
     List<Pending> store(List<Pending> group, Map<String, String> written) {
         List<Pending> simple =
-                group.stream().filter(pending -> pending.line().wanted().size() == 1).toList();
+                group.stream()
+                        .filter(pending ->
+                                pending.line().wanted().size() == 1 && !pending.line().hasMap())
+                        .toList();
         if (simple.size() < 2 || target.space() == KeySpacePath.STRONG || !batches.isAvailable()) {
             return group;
         }

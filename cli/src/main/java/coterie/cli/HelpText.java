@@ -26,6 +26,7 @@ final class HelpText {
                             "Read and write data",
                             "get",
                             "put",
+                            "update",
                             "touch",
                             "delete",
                             "batch",

@@ -46,6 +46,11 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             return client.request("GET", path, headers, null).successfulOrAbsent();
         }
 
+        /** Deletes what the context covers, and returns the context of the delete. */
+        @Nullable String delete(String path, @Nullable String context) {
+            return write(path, new ObjectLine.Restored("", null, "", ""), context);
+        }
+
         boolean lastWriteWins() {
             return client.properties(bucket).path("conflict").asText().equals("last-write-wins");
         }
@@ -120,6 +125,19 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             return false;
         }
         String covered = held.context();
+        List<ObjectLine.Restored> present =
+                held.status() == 404 ? List.of() : valuesOf(held.body());
+        if (hasMap()) {
+            if (wanted.size() > 1) {
+                throw new ProblemException(
+                        "bad-line: a map cannot be imported beside other siblings; keep only one of them");
+            }
+            new MapImport(wanted.getFirst()).store(target, path, present, covered);
+            return true;
+        }
+        if (present.stream().anyMatch(MapImport::isMap)) {
+            covered = target.delete(path, covered);
+        }
         boolean hasDelete = fitting.stream().anyMatch(value -> value.bytes() == null);
         if (covered == null && hasDelete) {
             // A delete without a context would take the values beside it along, so one of them is
@@ -134,6 +152,10 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             }
         }
         return true;
+    }
+
+    boolean hasMap() {
+        return wanted.stream().anyMatch(MapImport::isMap);
     }
 
     /** A strong key has one value and no context: a write replaces what is there. */
@@ -182,16 +204,10 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         if (status == 404) {
             return wanted.stream().allMatch(value -> value.bytes() == null);
         }
-        ObjectLine.Document document;
-        try {
-            document = ObjectLine.read(held, true);
-        } catch (IOException e) {
-            throw ProblemException.badResponse("the response is not an object document", e);
-        }
-        if (document == null || document.siblings().size() != wanted.size()) {
+        List<ObjectLine.Restored> left = new ArrayList<>(valuesOf(held));
+        if (left.size() != wanted.size()) {
             return false;
         }
-        List<ObjectLine.Restored> left = new ArrayList<>(document.siblings());
         for (ObjectLine.Restored value : wanted) {
             int at = 0;
             while (at < left.size() && !left.get(at).sameAs(value)) {
@@ -203,6 +219,15 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             left.remove(at);
         }
         return true;
+    }
+
+    private static List<ObjectLine.Restored> valuesOf(byte[] held) {
+        try {
+            ObjectLine.Document document = ObjectLine.read(held, true);
+            return document == null ? List.of() : document.siblings();
+        } catch (IOException e) {
+            throw ProblemException.badResponse("the response is not an object document", e);
+        }
     }
 
     /** A line that is being parsed. */

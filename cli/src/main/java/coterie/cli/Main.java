@@ -126,6 +126,7 @@ public final class Main implements Runnable {
                         new DevCommand(),
                         new GetCommand(),
                         new PutCommand(),
+                        new UpdateCommand(),
                         new TouchCommand(),
                         new ChangesCommand(),
                         new DeleteCommand(),

@@ -73,6 +73,9 @@ final class VerifyCommand implements Subcommand {
                             + " the admin role")
     private boolean withFeed;
 
+    @Option(names = "--maps", description = "also check the counters and sets of maps")
+    private boolean withMaps;
+
     @Override
     public Integer call() {
         if (rate < 1 || rate > MAX_RATE) {
@@ -110,7 +113,8 @@ final class VerifyCommand implements Subcommand {
                         members.length == 0 ? given : given.at(members),
                         bucket,
                         !withoutStrong,
-                        withFeed);
+                        withFeed,
+                        withMaps);
         long end = System.nanoTime() + duration.toNanos();
         canary.load(rate, () -> System.nanoTime() - end < 0);
         VerificationResults findings = canary.conclude(settle);

@@ -12,6 +12,7 @@ import coterie.client.Request;
 import coterie.client.Response;
 import coterie.client.StrongBucket;
 import coterie.client.Versioned;
+import coterie.http.keys.MapDocument;
 import coterie.verify.VerificationResults.Guarantee;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -67,6 +68,7 @@ public final class Canary {
     private final Map<String, Set<Long>> acknowledged = new ConcurrentSkipListMap<>();
     private final AtomicLong numbers = new AtomicLong();
     private final VerificationResults findings;
+    private final @Nullable MapChecker maps;
 
     /** None, or that of the ordinary keys and then perhaps that of the strong keys. */
     private final List<FeedCopy> copies = new ArrayList<>();
@@ -76,11 +78,12 @@ public final class Canary {
      * @param withStrong whether strong keys are checked, too
      */
     public Canary(Coterie client, String bucket, boolean withStrong) {
-        this(client, bucket, withStrong, false);
+        this(client, bucket, withStrong, false, false);
     }
 
-    /** The same, which also checks the bucket's change feed if it is asked to. */
-    public Canary(Coterie client, String bucket, boolean withStrong, boolean withFeed) {
+    /** The same, which also checks the bucket's change feed and maps if it is asked to. */
+    public Canary(
+            Coterie client, String bucket, boolean withStrong, boolean withFeed, boolean withMaps) {
         this.client = client;
         this.bucket = bucket;
         this.sets = sets(client);
@@ -97,6 +100,10 @@ public final class Canary {
         Set<Guarantee> checked = EnumSet.allOf(Guarantee.class);
         if (!withStrong) {
             checked.remove(Guarantee.LINEARIZABLE);
+        }
+        this.maps = withMaps ? new MapChecker(client, bucket, run + "-map-") : null;
+        if (!withMaps) {
+            checked.remove(Guarantee.MERGED);
         }
         if (withFeed) {
             Codec<byte[]> raw = Codec.BYTES;
@@ -166,6 +173,10 @@ public final class Canary {
 
     private void step(ChainChecker own) {
         RandomGenerator random = ThreadLocalRandom.current();
+        if (maps != null && random.nextInt(4) == 0) {
+            maps.step();
+            return;
+        }
         switch (random.nextInt(strongKeys.isEmpty() ? 3 : 5)) {
             case 0 -> addNumber();
             case 1 -> writeStrict(own);
@@ -232,9 +243,11 @@ public final class Canary {
         long deadline = System.nanoTime() + timeout.toNanos();
         Coterie ofAll = client.with("Coterie-Quorum", "strict").with("Coterie-R", "all");
         List<String> keys =
-                Stream.concat(
+                Stream.of(
                                 acknowledged.keySet().stream(),
-                                strictKeys.stream().map(ChainChecker::key))
+                                strictKeys.stream().map(ChainChecker::key),
+                                Stream.ofNullable(maps).flatMap(one -> one.keys().stream()))
+                        .flatMap(Function.identity())
                         .toList();
         // Before any read, which would repair what the cluster has not.
         inParallel(keys, key -> eventually(Guarantee.CONVERGENT, deadline, () -> difference(key)));
@@ -275,6 +288,7 @@ public final class Canary {
                                     return null;
                                 }));
         checkCopies(keys, deadline);
+        checkMaps(deadline);
         if (acknowledged.values().stream().allMatch(Set::isEmpty)) {
             findings.unchecked(Guarantee.DURABLE, NO_WRITE);
         }
@@ -291,6 +305,18 @@ public final class Canary {
             inParallel(strongKeys, chain -> failureOf(() -> strong.delete(chain.key()).join()));
         }
         return findings;
+    }
+
+    private void checkMaps(long deadline) {
+        MapChecker checker = maps;
+        if (checker != null) {
+            inParallel(
+                    checker.keys(),
+                    key -> eventually(Guarantee.MERGED, deadline, () -> checker.violation(key)));
+            if (!checker.hasWritten()) {
+                findings.unchecked(Guarantee.MERGED, NO_WRITE);
+            }
+        }
     }
 
     private void checkCopies(List<String> ordinaryKeys, long deadline) {
@@ -335,13 +361,25 @@ public final class Canary {
                             .join();
             held.put(
                     replica.asText(),
-                    own.status() == 404
-                            ? List.of()
-                            : own.successful().json().findValuesAsText("dot"));
+                    own.status() == 404 ? List.of() : versionsOf(own.successful().json()));
         }
         return Set.copyOf(held.values()).size() == 1
                 ? null
                 : key + " still has the versions " + held;
+    }
+
+    /** A map shows one dot for all its entries, so its value counts too. */
+    private static List<String> versionsOf(JsonNode document) {
+        return document.path("siblings")
+                .valueStream()
+                .map(sibling ->
+                        sibling.path("dot").asText()
+                                + (sibling.path("contentType")
+                                                .asText()
+                                                .equals(MapDocument.CONTENT_TYPE)
+                                        ? sibling.path("json")
+                                        : ""))
+                .toList();
     }
 
     /** Checks until there is no breach or the time is up, and once in any case. */

@@ -25,7 +25,8 @@ public final class VerificationResults {
         FRESH("strict reads are never stale, and never go back"),
         LINEARIZABLE("strong keys are linearizable"),
         CONVERGENT("replicas converge"),
-        COPIED("a copy built from the change feed equals the bucket");
+        COPIED("a copy built from the change feed equals the bucket"),
+        MERGED("maps count each increment once, and keep adds and removals");
 
         private final String words;
 

@@ -126,7 +126,7 @@ class FeedEndToEndTest {
                         new PartitionableCluster(directory, 3, "--partitions=8").startAll();
                 Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2))) {
             await("the feed is on", () -> turnOn(cluster.client(0), "b") == 200);
-            Canary canary = new Canary(client, "b", true, true);
+            Canary canary = new Canary(client, "b", true, true, true);
             AtomicBoolean goesOn = new AtomicBoolean(true);
             CompletableFuture<Void> load =
                     CompletableFuture.runAsync(

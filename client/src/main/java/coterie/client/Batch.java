@@ -7,6 +7,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -66,19 +67,38 @@ public final class Batch {
         return append("delete", bucket, seen.key(), seen.version(), null);
     }
 
+    /** Adds a {@linkplain MapBucket#getVersioned read of a map}. */
+    public Batch get(MapBucket maps, String key) {
+        return get(maps.bucket(), key);
+    }
+
+    /**
+     * Adds an {@linkplain MapBucket#update update of a map}. It is not retried after an unknown
+     * outcome, but with {@link MapChanges#once()} you can send the batch again.
+     */
+    public Batch update(MapBucket maps, String key, Consumer<MapChanges> changes) {
+        ObjectNode entry = entry("update", maps.bucket(), key);
+        MapChanges.of(changes).addTo(entry);
+        items.add(new Item(maps.bucket(), key, false, null, (entry + "\n").getBytes(UTF_8)));
+        return this;
+    }
+
+    private static ObjectNode entry(String op, Bucket<?> bucket, String key) {
+        Request.requireEncodable(key);
+        return DocumentCodec.JSON
+                .createObjectNode()
+                .put("op", op)
+                .put("bucket", bucket.name())
+                .put("key", DocumentCodec.key(key));
+    }
+
     private Batch append(
             String op,
             Bucket<?> bucket,
             String key,
             @Nullable String context,
             byte @Nullable [] value) {
-        Request.requireEncodable(key);
-        ObjectNode entry =
-                DocumentCodec.JSON
-                        .createObjectNode()
-                        .put("op", op)
-                        .put("bucket", bucket.name())
-                        .put("key", DocumentCodec.key(key));
+        ObjectNode entry = entry(op, bucket, key);
         if (context != null) {
             entry.put("context", context);
         }
@@ -154,6 +174,11 @@ public final class Batch {
             }
             requireSuccess();
             return bucket.merged(item.key(), values.stream(), context);
+        }
+
+        /** Like {@link #get(Bucket)}, for the read of a map. */
+        public Versioned<MapValue> get(MapBucket maps) {
+            return get(maps.bucket());
         }
 
         private void requireSuccess() {

@@ -56,6 +56,11 @@ public final class BlockingCoterie implements AutoCloseable {
         return client.bucket(name, codec, merge).blocking();
     }
 
+    /** See {@link Coterie#maps}. */
+    public BlockingMapBucket maps(String bucket) {
+        return client.maps(bucket).blocking();
+    }
+
     /** See {@link Coterie#strongBucket}. */
     public <T> BlockingStrongBucket<T> strongBucket(String name, Codec<T> codec) {
         return client.strongBucket(name, codec).blocking();

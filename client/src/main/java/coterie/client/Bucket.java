@@ -212,7 +212,7 @@ public final class Bucket<T> {
         return codec;
     }
 
-    private Request request(String method, String key) {
+    Request request(String method, String key) {
         return Request.of(method, path + "/" + Request.escape(key));
     }
 }

@@ -242,6 +242,11 @@ public final class Coterie implements AutoCloseable {
         return new Bucket<>(this, name, codec, merge, WriteExpiry.OF_BUCKET);
     }
 
+    /** A bucket's maps of counters, sets, registers and flags. */
+    public MapBucket maps(String bucket) {
+        return new MapBucket(this, bucket);
+    }
+
     /** A bucket's strong keys. */
     public <T> StrongBucket<T> strongBucket(String name, Codec<T> codec) {
         return new StrongBucket<>(forStrongKeys(), name, codec, WriteExpiry.OF_BUCKET);

@@ -48,7 +48,9 @@ public record Request(String method, String target, Map<String, String> headers,
                         && target.matches("/v1/(kv|strong)/.*")
                         && !headers.containsKey("If-Match"))
                 || target.startsWith("/v1/transactions/")
-                || (target.startsWith("/v1/strong/") && headers.containsKey("Coterie-Request-Id"));
+                || ((target.startsWith("/v1/strong/")
+                                || (method.equals("POST") && target.startsWith("/v1/kv/")))
+                        && headers.containsKey("Coterie-Request-Id"));
     }
 
     /** A name or key as a part of a target. */

@@ -2,6 +2,7 @@ package coterie.http;
 
 import coterie.http.admin.BucketRoutes;
 import coterie.http.keys.ContextTokens;
+import coterie.http.keys.MapDocument;
 import coterie.http.keys.ObjectDocument;
 import coterie.replication.api.BucketProperties;
 import coterie.ring.Key;
@@ -15,7 +16,9 @@ public final class ExportDocuments {
 
     public static byte[] objectDocument(Key key, Siblings siblings) {
         return ObjectDocument.toJson(
-                key, ContextTokens.encode(key, siblings.context(), null), siblings);
+                key,
+                ContextTokens.encode(key, siblings.context(), null),
+                MapDocument.shown(siblings));
     }
 
     public static Map<String, Object> properties(BucketProperties properties) {

@@ -112,6 +112,7 @@ final class RouteTable {
                 "/v1/kv/{bucket}/{key}",
                 reads(ApiOperation.GET, whileOpen(keys::get)),
                 on(PUT, ApiOperation.PUT, withExpiry(keys::put)),
+                on(POST, ApiOperation.UPDATE, whileOpen(keys::post)),
                 on(PATCH, ApiOperation.PUT, withExpiry(keys::touch)),
                 on(DELETE, ApiOperation.DELETE, whileOpen(keys::delete)));
         routes.at("/v1/siblings/{bucket}/{key}", on(GET, ApiOperation.GET, whileOpen(keys::get)));

@@ -2,6 +2,7 @@
 /** @import {Bucket} from "./types.js" @import {Held, Value} from "./values.js" */
 import { Problem, may } from "./api.js";
 import { action, card, field, h, note, show } from "./dom.js";
+import { MAP_TYPE, mapForm } from "./map.js";
 import { ofText, read, write } from "./values.js";
 import { bytes, count } from "./words.js";
 
@@ -48,6 +49,10 @@ function summary(bucket, { values, version }) {
   if (values.length === 0) return "There is no value under this key.";
   if (bucket.strong)
     return `A strong key at version ${version}. A write succeeds only if the key still has this version.`;
+  if (values.some((value) => value.type === MAP_TYPE))
+    return values.length === 1
+      ? "A map. Concurrent updates merge by themselves."
+      : "A map and a plain value were written concurrently. Delete the key, and write one of them again.";
   return values.length === 1
     ? "One value."
     : `${count(values.length, "sibling")} from concurrent writes. Write a value that merges them, or keep only one.`;
@@ -85,6 +90,17 @@ export function editor(bucket, key, first, changed) {
     resetForm();
     if (document.activeElement === document.body) title.focus();
   });
+
+  const plainFields = h("div", {}, h("p", {}, field("New value", text)), field("Content type", type));
+  const updates = h(
+    "div",
+    {},
+    mapForm(bucket, key, messages, async () => {
+      changed();
+      draw(await read(bucket, key), "Updated. ");
+    }),
+  );
+  const hasMap = () => !bucket.strong && held.values.some((value) => value.type === MAP_TYPE);
 
   /** @param {?Value} value */
   function put(value) {
@@ -139,6 +155,7 @@ export function editor(bucket, key, first, changed) {
       ),
       content(value),
       isOneOfSeveral &&
+        !hasMap() &&
         h(
           "div",
           { class: "row" },
@@ -162,9 +179,11 @@ export function editor(bucket, key, first, changed) {
     held = now;
     show(state, done + summary(bucket, held));
     show(values, held.values.map(sibling));
+    plainFields.hidden = hasMap();
+    updates.hidden = bucket.strong || held.values.length > Number(hasMap());
     show(
       buttons,
-      h("button", { class: "primary", disabled }, held.values.length > 1 ? "Write the merge" : "Write"),
+      !hasMap() && h("button", { class: "primary", disabled }, held.values.length > 1 ? "Write the merge" : "Write"),
       held.values.length > 0 &&
         h(
           "button",
@@ -181,7 +200,8 @@ export function editor(bucket, key, first, changed) {
     title,
     state,
     values,
-    h("form", { onsubmit: submit }, h("p", {}, field("New value", text)), field("Content type", type), buttons),
+    h("form", { onsubmit: submit }, plainFields, buttons),
+    updates,
     messages,
   );
 }

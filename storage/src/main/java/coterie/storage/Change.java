@@ -40,6 +40,11 @@ public sealed interface Change {
     /** The update was rejected, and nothing was written. */
     sealed interface WriteRejection extends Change {}
 
+    /** A plain value was written to a map, or a map's update to a plain value. */
+    enum WrongType implements WriteRejection {
+        WRONG_TYPE
+    }
+
     /**
      * The write would exceed the limit on a key's siblings.
      *

@@ -2,6 +2,7 @@ package coterie.storage;
 
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -77,6 +78,9 @@ public record CoordinatedWrite(
     @Override
     public Change apply(RecordLookup held, DotSource dots) {
         Siblings before = held.siblings().withoutExpired(clusterMillis);
+        if (value instanceof Content && before.hasEntries() && !mayFollowDelete(before)) {
+            return Change.WrongType.WRONG_TYPE;
+        }
         CausalContext covered = coveredOf(before);
         if (covered.greatestCounterOf(dots.incarnation()) > dots.last()) {
             return new Change.UnknownDots(dots.last());
@@ -95,6 +99,13 @@ public record CoordinatedWrite(
                         : copies;
         return new Change.Store(
                 new StoredRecord(after, most, dot.actor(), held.verified()), answer);
+    }
+
+    /** Whether the client has seen all of a map, and a later write that this replica has missed. */
+    private boolean mayFollowDelete(Siblings map) {
+        CausalContext covered = coveredOf(map);
+        return !map.context().covers(covered)
+                && map.values().stream().allMatch(one -> covered.covers(one.dot()));
     }
 
     private CausalContext coveredOf(Siblings before) {
@@ -139,7 +150,7 @@ public record CoordinatedWrite(
     /**
      * Under the record's actor if it has one of this incarnation, else as the birth of a new one.
      */
-    private static Dot freshDot(RecordLookup held, DotSource dots) {
+    static Dot freshDot(RecordLookup held, DotSource dots) {
         long counter = dots.next();
         Actor actor = held instanceof RecordLookup.Found found ? found.record().actor() : null;
         if (actor == null || actor.incarnation() != dots.incarnation()) {

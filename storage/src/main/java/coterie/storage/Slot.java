@@ -21,6 +21,8 @@ public sealed interface Slot {
         public boolean takes(Update update) {
             return switch (update) {
                 case CoordinatedWrite _,
+                        MapWrite _,
+                        Fold _,
                         Merge _,
                         MergeDelta _,
                         Purge _,
@@ -55,7 +57,14 @@ public sealed interface Slot {
                         MarkHintExpirable _,
                         DiscardCorruptHint _ ->
                         true;
-                case Merge _, MergeDelta _, Purge _, FreeExpired _, DropRecord _ -> false;
+                case MapWrite _,
+                        Fold _,
+                        Merge _,
+                        MergeDelta _,
+                        Purge _,
+                        FreeExpired _,
+                        DropRecord _ ->
+                        false;
             };
         }
     }

@@ -11,6 +11,7 @@ public sealed interface TableScan<P>
                 CellScan,
                 CellLookup,
                 TombstoneScan,
+                FoldScan,
                 ExpiryScan,
                 HintScan,
                 Listing,

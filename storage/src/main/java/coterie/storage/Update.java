@@ -11,6 +11,8 @@ import org.jspecify.annotations.Nullable;
  */
 public sealed interface Update
         permits CoordinatedWrite,
+                MapWrite,
+                Fold,
                 Merge,
                 MergeDelta,
                 Purge,

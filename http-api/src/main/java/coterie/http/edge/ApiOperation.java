@@ -9,6 +9,8 @@ import java.util.Locale;
 public enum ApiOperation {
     GET(RequiredRole.READ),
     PUT(RequiredRole.WRITE),
+    /** The update of a map. */
+    UPDATE(RequiredRole.WRITE),
     DELETE(RequiredRole.WRITE),
     LIST(RequiredRole.READ),
     /** Its route checks the role for each request. */

@@ -47,6 +47,7 @@ public final class RequestMeter {
     private static final Set<ApiOperation> WRITES =
             Set.of(
                     ApiOperation.PUT,
+                    ApiOperation.UPDATE,
                     ApiOperation.DELETE,
                     ApiOperation.STRONG_PUT,
                     ApiOperation.STRONG_DELETE,

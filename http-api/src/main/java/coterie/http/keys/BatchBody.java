@@ -28,7 +28,9 @@ final class BatchBody {
                     "base64",
                     "contentType",
                     "ttl",
-                    "expiresAt");
+                    "expiresAt",
+                    "update",
+                    "requestId");
 
     /** One request of a batch. */
     record Entry(ApiOperation operation, KeyEntry fields) {}
@@ -121,8 +123,9 @@ final class BatchBody {
                 switch (op) {
                     case "get" -> ApiOperation.GET;
                     case "put" -> ApiOperation.PUT;
+                    case "update" -> ApiOperation.UPDATE;
                     case "delete" -> ApiOperation.DELETE;
-                    default -> throw fields.wrong("op", op, "get, put or delete");
+                    default -> throw fields.wrong("op", op, "get, put, update or delete");
                 };
         entries.add(new Entry(operation, fields));
     }

@@ -130,7 +130,31 @@ public record BatchRoute(
                             route.keys().write(key, value, seen, asked, nanos, listener);
         }
 
+        private Value update(Key key, KeyEntry fields) {
+            byte[] json = fields.update();
+            if (json == null) {
+                throw fields.wrong("lacks 'update'");
+            }
+            if (fields.value(_ -> Value.NEVER) != null) {
+                throw fields.wrong("has a value, but only a put takes one");
+            }
+            int maxBytes = MapUpdateBody.maxBytes(route.maxValueBytes());
+            if (json.length > maxBytes) {
+                throw new RequestRejectedException(
+                        BodyReader.tooLarge("the update of " + json.length + " bytes", maxBytes));
+            }
+            String requestId = StrongHeaders.requestId("requestId", fields.optional("requestId"));
+            return route.keys().update(key, json, requestId, route.maxValueBytes());
+        }
+
         private Value value(Key key, BatchBody.Entry entry) {
+            if (entry.operation() == ApiOperation.UPDATE) {
+                return update(key, entry.fields());
+            }
+            if (entry.fields().update() != null || entry.fields().optional("requestId") != null) {
+                throw entry.fields()
+                        .wrong("has 'update' or 'requestId', but only an update takes those");
+            }
             Value value =
                     entry.fields()
                             .value(expiry -> expiry.resolve(route.keys().cluster(), key.bucket()));

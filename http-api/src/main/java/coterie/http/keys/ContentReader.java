@@ -19,6 +19,10 @@ public final class ContentReader {
         this.maxValueBytes = maxValueBytes;
     }
 
+    int maxValueBytes() {
+        return maxValueBytes;
+    }
+
     /**
      * Reads the value that a request brings.
      *

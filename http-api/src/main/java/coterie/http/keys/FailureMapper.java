@@ -149,8 +149,21 @@ final class FailureMapper {
     }
 
     /** The problem that tells why the coordinating replica rejected a write. */
-    static Problem problem(Change.WriteRejection rejected) {
+    static Problem problem(Key key, Change.WriteRejection rejected, boolean isOfMap) {
         return switch (rejected) {
+            case Change.WrongType _ ->
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            isOfMap
+                                    ? "'"
+                                            + key
+                                            + "' has a plain value: delete it before you update it as a map"
+                                    : "'"
+                                            + key
+                                            + "' is a map: update it with POST, or delete it first");
+            case Change.TooManySiblings many when isOfMap -> fullMap(key, many.limit(), "entries");
+            case Change.SiblingsTooLarge large when isOfMap ->
+                    fullMap(key, large.limitBytes(), "bytes");
             case Change.TooManySiblings many ->
                     Problem.of(
                                     ProblemCode.TOO_MANY_SIBLINGS,
@@ -171,5 +184,13 @@ final class FailureMapper {
                             "Coterie-Context covers writes that the coordinating replica never"
                                     + " made: read the key again to get a context from this cluster");
         };
+    }
+
+    private static Problem fullMap(Key key, long limit, String unit) {
+        return Problem.of(
+                        ProblemCode.TOO_MANY_SIBLINGS,
+                        "the map '%s' would have more than %s %s: remove some entries, or use several keys"
+                                .formatted(key, limit, unit))
+                .with("limit", limit);
     }
 }

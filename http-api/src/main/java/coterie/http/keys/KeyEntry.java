@@ -54,6 +54,7 @@ final class KeyEntry {
     private final String place;
     private final Map<String, String> members = new HashMap<>();
     private byte[] json = {};
+    private byte @Nullable [] update;
 
     private KeyEntry(String place) {
         this.place = place;
@@ -119,6 +120,11 @@ final class KeyEntry {
         return value;
     }
 
+    /** The JSON of a map's update, or null. */
+    byte @Nullable [] update() {
+        return update;
+    }
+
     @Nullable String optional(String name) {
         return members.get(name);
     }
@@ -133,6 +139,10 @@ final class KeyEntry {
 
     private String member(String name, JsonParser parser, byte[] body) throws IOException {
         JsonToken token = parser.nextToken();
+        if (name.equals("update")) {
+            update = EmbeddedValue.json(parser, body, false);
+            return "";
+        }
         if (name.equals("json")) {
             json = EmbeddedValue.json(parser, body, false);
             return "";
@@ -247,7 +257,7 @@ final class KeyEntry {
         return type;
     }
 
-    private static String shown(String text) {
+    static String shown(String text) {
         return "'"
                 + (text.length() > SHOWN_LENGTH ? text.substring(0, SHOWN_LENGTH) + "…" : text)
                 + "'";

@@ -1,8 +1,12 @@
 package coterie.http.keys;
 
+import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestMeter;
+import coterie.http.edge.RequestRejectedException;
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
@@ -13,6 +17,7 @@ import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
@@ -79,6 +84,30 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                         timeoutNanos,
                         trace),
                 listener);
+    }
+
+    /**
+     * Parses the update of a map, as the value to {@link #put}.
+     *
+     * @throws RequestRejectedException if it is invalid, or the bucket cannot hold maps
+     */
+    Value update(Key key, byte[] json, @Nullable String requestId, int maxBytes) {
+        MapUpdate update = MapUpdateBody.parse(json, requestId, maxBytes);
+        Expiry.requireUpgrade(cluster, "the update of a map");
+        BucketProperties bucket = cluster.agreed().bucket(key.bucket());
+        if (bucket.ttlMillis() != 0
+                || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS) {
+            throw new RequestRejectedException(
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "the bucket '%s' has %s, so it cannot hold maps"
+                                    .formatted(
+                                            key.bucket(),
+                                            bucket.ttlMillis() != 0
+                                                    ? "a ttl"
+                                                    : "last-write-wins")));
+        }
+        return update.toContent();
     }
 
     void read(
@@ -156,7 +185,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     }
 
     private KeyResult result(Key key, ReadOutcome.Read read) {
-        Siblings siblings = read.siblings();
+        Siblings siblings = MapDocument.shown(read.siblings());
         String context =
                 siblings.context().isEmpty()
                         ? null
@@ -176,11 +205,16 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
             case WriteOutcome.Written written ->
                     KeyResult.written(
                                     key,
-                                    ContextTokens.encode(
-                                            key, written.context(), written.latestMillis()))
+                                    MapUpdate.isUpdate(value)
+                                            ? null
+                                            : ContextTokens.encode(
+                                                    key, written.context(), written.latestMillis()))
                             .expiringAt(value.expiresAtMillis());
             case WriteOutcome.Refused rejected ->
-                    KeyResult.failed(key, FailureMapper.problem(rejected.reason()));
+                    KeyResult.failed(
+                            key,
+                            FailureMapper.problem(
+                                    key, rejected.reason(), MapUpdate.isUpdate(value)));
             case Failure failure -> {
                 meter.writeFailed(failure);
                 yield KeyResult.failed(key, problem(key, asked, failure, true));

@@ -159,6 +159,27 @@ public final class KeyRoutes {
                                 body));
     }
 
+    /** Updates a map. */
+    public void post(HttpExchange exchange, RequestTarget target) {
+        Key key = KeyPath.key(target.path());
+        target.parameters(Set.of());
+        RequestHeaders asked = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
+        rejectConditions(exchange);
+        ContextTokens.Seen seen = seen(key, asked);
+        String requestId = StrongHeaders.requestId(exchange.headers());
+        BodyReader.hold(
+                exchange,
+                MapUpdateBody.maxBytes(contents.maxValueBytes()),
+                (json, body) ->
+                        write(
+                                exchange,
+                                key,
+                                keys.update(key, json, requestId, contents.maxValueBytes()),
+                                seen,
+                                asked,
+                                body));
+    }
+
     /** Changes a value's expiry, by reading the value and writing it with the read's context. */
     public void touch(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
@@ -204,6 +225,12 @@ public final class KeyRoutes {
             long expiresAt,
             RequestHeaders asked,
             long timeoutNanos) {
+        if (found.siblings().hasEntries()) {
+            throw new RequestRejectedException(
+                    Problem.of(
+                            ProblemCode.CONFLICT,
+                            "'" + key + "' is a map, and maps cannot expire"));
+        }
         // Concurrent touches leave siblings that differ only in their expiry.
         List<Value> values =
                 found.siblings().values().stream()
@@ -278,7 +305,9 @@ public final class KeyRoutes {
         }
         KeyResult result = keys.result(key, value, asked, outcome);
         if (outcome instanceof WriteOutcome.Written written) {
-            exchange.header(RequestHeaders.CONTEXT, Objects.requireNonNull(result.context()));
+            if (result.context() != null) {
+                exchange.header(RequestHeaders.CONTEXT, result.context());
+            }
             ReadResponseWriter.evidence(exchange, written.evidence());
             Expiry.announce(exchange, value);
             exchange.end(204);

@@ -117,7 +117,7 @@ public final class ObjectDocument {
                         "context",
                         ContextTokens.encode(
                                 event.key(), read.siblings().context(), read.latestMillis()));
-                writeSiblings(read.siblings(), true, json);
+                writeSiblings(MapDocument.shown(read.siblings()), true, json);
             } else if (found != null) {
                 json.writeStringField("version", found.version().toString());
                 json.writeStringField("contentType", found.content().contentType());

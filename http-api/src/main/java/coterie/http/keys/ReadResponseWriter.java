@@ -53,7 +53,7 @@ final class ReadResponseWriter {
     static void write(
             HttpExchange exchange, Key key, ReadOutcome.Read read, boolean hasStrongKeys) {
         boolean isAlwaysDocument = isAlwaysDocument(exchange);
-        Siblings siblings = read.siblings();
+        Siblings siblings = MapDocument.shown(read.siblings());
         exchange.header(HttpHeaders.VARY, SELECTORS);
         evidence(exchange, read.evidence());
         String token = ContextTokens.encode(key, siblings.context(), read.latestMillis());
@@ -101,7 +101,8 @@ final class ReadResponseWriter {
     }
 
     /** Whether a watcher has these siblings. One without an entity tag has none. */
-    static boolean isKnown(HttpExchange exchange, Key key, Siblings siblings) {
+    static boolean isKnown(HttpExchange exchange, Key key, Siblings stored) {
+        Siblings siblings = MapDocument.shown(stored);
         return siblings.isAbsent()
                 ? !exchange.headers().contains(HttpHeaders.IF_NONE_MATCH)
                 : HeaderValues.isKnown(

@@ -91,10 +91,14 @@ public final class StrongHeaders {
      * @throws RequestRejectedException where it is none
      */
     static @Nullable String requestId(MultiMap headers) {
-        String id = HeaderValues.only(headers, REQUEST_ID);
+        return requestId(REQUEST_ID, HeaderValues.only(headers, REQUEST_ID));
+    }
+
+    /** Validates a request id from the header or field of this name. */
+    static @Nullable String requestId(CharSequence name, @Nullable String id) {
         if (id != null && !Key.isBucket(id)) {
             throw RequestRejectedException.badRequest(
-                    REQUEST_ID
+                    name
                             + " is '"
                             + id
                             + "', but must be 1 to "

@@ -4,6 +4,7 @@ import coterie.ring.Epoch;
 import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
+import coterie.storage.map.TotalVersion;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -95,6 +96,9 @@ public final class MessageCodec {
             case PeerReply.Refused.KIND -> PeerReply.Refused.decode(id, epoch, in);
             case PeerReply.Delivered.KIND -> PeerReply.Delivered.decode(id, epoch, in);
             case PeerReply.Present.KIND -> new PeerReply.Present(id, epoch);
+            case RepairRequest.FoldTotals.KIND -> RepairRequest.FoldTotals.decode(id, epoch, in);
+            case RepairReply.Totals.KIND ->
+                    new RepairReply.Totals(id, epoch, TotalVersion.decode(in));
             case RepairRequest.TreeNode.KIND -> RepairRequest.TreeNode.decode(id, epoch, in);
             case RepairRequest.LeafVersions.KIND ->
                     RepairRequest.LeafVersions.decode(id, epoch, in);

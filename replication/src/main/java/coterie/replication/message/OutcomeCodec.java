@@ -41,6 +41,7 @@ final class OutcomeCodec {
 
     private static final int NO_LEASE = 11;
     private static final int CONTENDED = 12;
+    private static final int WRONG_TYPE = 13;
 
     private static final int PRESENT = 1;
     private static final int MIN_TARGET_BYTES = 3;
@@ -77,6 +78,7 @@ final class OutcomeCodec {
                 out.u8(SIBLINGS_TOO_LARGE);
                 out.u64(rejected.limitBytes());
             }
+            case Change.WrongType _ -> out.u8(WRONG_TYPE);
             case Change.UnknownDots rejected -> {
                 out.u8(UNKNOWN_DOTS);
                 out.u64(rejected.lastIssued());
@@ -163,6 +165,7 @@ final class OutcomeCodec {
             case SIBLINGS_TOO_LARGE ->
                     new WriteOutcome.Refused(new Change.SiblingsTooLarge(in.u64()));
             case UNKNOWN_DOTS -> new WriteOutcome.Refused(new Change.UnknownDots(in.u64()));
+            case WRONG_TYPE -> new WriteOutcome.Refused(Change.WrongType.WRONG_TYPE);
             case QUORUM_NOT_MET -> quorumNotMet(in);
             case INVALID_QUORUM -> invalidQuorum(in);
             case OVERLOADED -> Failure.Overloaded.OVERLOADED;

@@ -8,6 +8,7 @@ import coterie.storage.codec.Input;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.VersionCodec;
+import coterie.storage.map.TotalVersion;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
@@ -242,6 +243,22 @@ public sealed interface RepairReply extends PeerReply {
 
         static Missing decode(long id, Epoch epoch, Input in) throws MalformedException {
             return new Missing(id, epoch, MessageFields.places(in, RepairRequest.MAX_VERSIONS));
+        }
+    }
+
+    /** The totals of a map that the replica agrees to fold. */
+    record Totals(long id, Epoch epoch, List<TotalVersion> totals) implements RepairReply {
+
+        static final int KIND = 0x98;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            TotalVersion.encode(out, totals);
         }
     }
 }

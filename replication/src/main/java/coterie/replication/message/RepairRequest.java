@@ -384,4 +384,39 @@ public sealed interface RepairRequest<R extends RepairReply> extends PeerRequest
         /** All primaries have agreed: they are to go. */
         DROP
     }
+
+    /**
+     * Asks which totals of a map may be folded ({@code AGREE}), or has them listed again ({@code
+     * DROP}). Answered by {@link RepairReply.Totals}, and rejected while the replica lacks its
+     * proof.
+     */
+    record FoldTotals(long id, Epoch epoch, PartitionId partition, Phase phase, Key key)
+            implements RepairRequest<RepairReply.Totals> {
+
+        static final int KIND = 0x18;
+
+        @Override
+        public Class<RepairReply.Totals> replyType() {
+            return RepairReply.Totals.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            out.u8(phase.ordinal());
+            MessageFields.putKey(out, key);
+        }
+
+        static FoldTotals decode(long id, Epoch epoch, Input in) throws MalformedException {
+            PartitionId partition = MessageFields.partition(in);
+            Phase[] phases = Phase.values();
+            Phase phase = phases[MessageFields.atMost(phases.length - 1, in.u8(), "phases")];
+            return new FoldTotals(id, epoch, partition, phase, MessageFields.key(in));
+        }
+    }
 }

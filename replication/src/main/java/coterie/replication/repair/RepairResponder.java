@@ -61,6 +61,8 @@ public final class RepairResponder {
             case RepairRequest.RehashLeaves leaves -> rehash(from, leaves);
             case RepairRequest.CollectTombstones collect ->
                     tombstones.asked(collect, reply -> shard.reply(from, reply));
+            case RepairRequest.FoldTotals fold ->
+                    tombstones.folder().asked(fold, reply -> shard.reply(from, reply));
             case RepairRequest.VerifiedWithAll asked -> {
                 boolean withAll =
                         antiEntropy.isVerifiedWithAll(asked.partition(), asked.withinMillis());
@@ -102,6 +104,7 @@ public final class RepairResponder {
                             && areIn(
                                     collect,
                                     collect.tombstones().stream().map(Purge::expected).toList());
+            case RepairRequest.FoldTotals fold -> !common.isEmpty() && isIn(fold, fold.key());
             case RepairRequest.VerifiedWithAll _ ->
                     shard.holders().now(request.partition()).contains(shard.self())
                             && shard.rings().topology().hasMember(from);

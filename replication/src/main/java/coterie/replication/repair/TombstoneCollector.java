@@ -72,6 +72,7 @@ public final class TombstoneCollector {
     private final Map<NodeId, Long> noHintBefore = new TreeMap<>();
     private final NavigableSet<PartitionId> due = new TreeSet<>();
     private final Map<PartitionId, Long> pausedUntilNanos = new TreeMap<>();
+    private final CounterFolder folder;
     private boolean collecting;
 
     /**
@@ -91,6 +92,7 @@ public final class TombstoneCollector {
         this.graceNanos =
                 Math.min(MAX_GRACE_NANOS / NANOS_PER_MILLI, minAgeMillis) * NANOS_PER_MILLI;
         this.partitions = partitions;
+        this.folder = new CounterFolder(shard, this::isProven);
         beginProofs();
     }
 
@@ -148,10 +150,11 @@ public final class TombstoneCollector {
         Long hints = noHintBefore(now);
         proofs.forEach((partition, proof) -> {
             boolean proven = proof.step(now, exchanges(partition), hints);
-            if (proven
-                    && pausedUntilNanos.getOrDefault(partition, now) - now <= 0
-                    && shard.holders().now(partition).getFirst().equals(shard.self())) {
-                due.add(partition);
+            if (proven && shard.holders().now(partition).getFirst().equals(shard.self())) {
+                folder.visit(partition);
+                if (pausedUntilNanos.getOrDefault(partition, now) - now <= 0) {
+                    due.add(partition);
+                }
             }
         });
         if (!collecting) {
@@ -222,12 +225,18 @@ public final class TombstoneCollector {
         shard.environment().after(wait, () -> read(ripe, found -> propose(partition, found, then)));
     }
 
-    private boolean mayGo(PartitionId partition, TombstoneScan.Entry entry) {
+    CounterFolder folder() {
+        return folder;
+    }
+
+    private boolean isProven(PartitionId partition, long commit) {
         PurgeProof proof = proofs.get(partition);
+        return proof != null && shard.holders().areSettled() && proof.covers(commit);
+    }
+
+    private boolean mayGo(PartitionId partition, TombstoneScan.Entry entry) {
         long age = shard.environment().wallMillis() - entry.storedAtMillis();
-        return proof != null
-                && shard.holders().areSettled()
-                && proof.covers(entry.commit())
+        return isProven(partition, entry.commit())
                 && !isRetained(entry)
                 && age >= shard.settings().repair().tombstoneMinAgeMillis();
     }

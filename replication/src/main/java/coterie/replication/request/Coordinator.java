@@ -29,7 +29,10 @@ import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
 import coterie.storage.HybridClock;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -237,7 +240,71 @@ public final class Coordinator {
             QuorumSpec terms,
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
-        new WriteOperation(this, request, self, terms, mayForward, listener).start();
+        MapUpdate update = MapUpdate.of(request.value());
+        if (update == null) {
+            new WriteOperation(this, request, self, terms, mayForward, listener).start();
+        } else if (update.hasRequestId() && shard.clusterClock().requireMillis() == Value.NO_TIME) {
+            listener.accept(Failure.NotReady.NO_CLUSTER_TIME);
+        } else if (update.hasRemovals()
+                || request.seen() != null
+                || terms.kind() == Quorum.Kind.SESSION) {
+            readAndUpdate(request, update, terms, mayForward, listener);
+        } else {
+            new WriteOperation(this, request, self, terms, mayForward, listener)
+                    .start(update, Siblings.NONE);
+        }
+    }
+
+    /**
+     * A removal applies to what a read finds. With a context or in a session, an update also
+     * follows the client's earlier writes, which this replica may have missed.
+     */
+    private void readAndUpdate(
+            PutRequest request,
+            MapUpdate update,
+            QuorumSpec terms,
+            boolean mayForward,
+            Consumer<WriteOutcome> listener) {
+        Key key = request.key();
+        BucketProperties bucket = shard.rings().bucket(key.bucket());
+        ReplicaCount r =
+                terms.kind() == Quorum.Kind.SESSION ? ReplicaCount.Word.QUORUM : bucket.r();
+        QuorumSpec reads =
+                new QuorumSpec(
+                        terms.n(),
+                        r.of(terms.n()) > terms.n() ? ReplicaCount.Word.ALL : r,
+                        terms.kind(),
+                        terms.earlierN());
+        long deadline = shard.environment().nanos() + request.timeoutNanos();
+        read(
+                new GetRequest(
+                        key,
+                        request.seen(),
+                        null,
+                        null,
+                        terms.kind(),
+                        request.timeoutNanos(),
+                        request.trace()),
+                reads,
+                outcome -> {
+                    PutRequest rest =
+                            request.within(Math.max(0, deadline - shard.environment().nanos()));
+                    switch (outcome) {
+                        case Failure failure -> listener.accept(failure);
+                        case ReadOutcome.Read found when isReplica(key, terms.n()) ->
+                                new WriteOperation(
+                                                this,
+                                                rest,
+                                                Target.primary(shard.self()),
+                                                terms,
+                                                mayForward,
+                                                listener)
+                                        .start(update, found.siblings());
+                        case ReadOutcome.Read _ when mayForward -> forward(rest, terms, listener);
+                        case ReadOutcome.Read _ ->
+                                listener.accept(new Failure.NotReady("the ring has changed"));
+                    }
+                });
     }
 
     private boolean isOther(NodeId node) {

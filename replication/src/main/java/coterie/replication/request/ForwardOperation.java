@@ -14,6 +14,7 @@ import coterie.replication.shard.PendingCalls;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
+import coterie.storage.map.MapUpdate;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -131,7 +132,11 @@ final class ForwardOperation extends Operation<WriteOutcome>
 
     /** No replica has the write: this node coordinates it where it may; false where not. */
     private boolean standIn() {
-        boolean mayStandIn = !hasEnded() && coordinator.mayStandIn(request.key(), terms);
+        // The proof for folding cannot tell when the running total in a hint has ended.
+        boolean mayStandIn =
+                !hasEnded()
+                        && !MapUpdate.isUpdate(request.value())
+                        && coordinator.mayStandIn(request.key(), terms);
         if (mayStandIn) {
             end();
             coordinator.standIn(request.within(remainingNanos()), terms, listener());

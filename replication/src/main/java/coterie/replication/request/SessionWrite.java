@@ -10,6 +10,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.replica.Replica;
 import coterie.replication.shard.ShardContext;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
@@ -30,10 +31,14 @@ record SessionWrite(
         BucketProperties bucket,
         Consumer<WriteOutcome> listener) {
 
-    /** Where siblings are kept, a context says all that the write replaces. */
+    /**
+     * Where siblings are kept, a context says all that the write replaces. The coordinator of a
+     * map's update reads by itself.
+     */
     static boolean readsFirst(PutRequest request, BucketProperties bucket) {
-        return request.seen() == null
-                || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS;
+        return !MapUpdate.isUpdate(request.value())
+                && (request.seen() == null
+                        || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS);
     }
 
     void start(Replica own) {

@@ -15,11 +15,14 @@ import coterie.storage.Change;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
 import coterie.storage.HybridClock;
+import coterie.storage.MapWrite;
 import coterie.storage.Slot;
 import coterie.storage.StoreWriteAsHint;
 import coterie.storage.StoredRecord;
+import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
@@ -87,7 +90,21 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         this.round = WritePlan.of(shard(), key(), terms, self);
     }
 
-    void start() {
+    /** Starts the update of a map, on a primary. */
+    void start(MapUpdate update, Siblings read) {
+        begin();
+        hold(read.sizeBytes());
+        store(
+                new MapWrite(
+                        update,
+                        read,
+                        request.seen(),
+                        shard().environment().wallMillis(),
+                        terms.copies(),
+                        shard().clusterClock().millis()));
+    }
+
+    private void begin() {
         armDeadline();
         for (Target target : round.awaited()) {
             boolean isLost = target.isPrimary() && !WritePlan.isThere(shard(), target.node());
@@ -95,6 +112,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                 hinted.add(target.node());
             }
         }
+    }
+
+    void start() {
+        begin();
         long wallMillis = shard().environment().wallMillis();
         switch (shard().rings().bucket(key().bucket()).conflict()) {
             case SIBLINGS -> store(request.seen(), wallMillis, false);
@@ -149,6 +170,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         coordinator.forgotten().of(key()),
                         shard().clusterClock().millis());
         isLast = lastWriteWins;
+        store(write);
+    }
+
+    private void store(Update write) {
         NodeId primary = self.standsInFor();
         Slot slot = primary == null ? new Slot.Own(key()) : new Slot.Hint(primary, key());
         List<CommitStep> steps = new ArrayList<>(1 + hinted.size());
@@ -223,14 +248,19 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             lateWriter.cancel();
         }
         sentNanos = shard().environment().nanos();
-        answer = store.answer();
+        boolean isOfMap = MapUpdate.isUpdate(request.value());
+        answer = isOfMap ? CausalContext.EMPTY : store.answer();
         record = store.record();
         hold(record.siblings().sizeBytes());
         shard().budget().clientWrote(record.siblings().sizeBytes());
         if (shard().rings().agreed().isUpgraded()) {
             delta =
                     SiblingsDelta.of(
-                            record.siblings(), one -> !one.value().equals(request.value()));
+                            record.siblings(),
+                            one ->
+                                    isOfMap
+                                            ? store.answer().covers(one.dot())
+                                            : !one.value().equals(request.value()));
         }
         List<Target> others = round.awaited();
         others.remove(self);

@@ -81,6 +81,8 @@ public enum Event {
     TOMBSTONE_COLLECTED,
     /** A context was shortened by what can come back no more. */
     CONTEXT_SHORTENED,
+    /** Totals of a map's counters were summed into one. */
+    TOTALS_FOLDED,
     /** A node was told to drop a tombstone of which it cannot itself prove that it may go. */
     DROP_REFUSED,
     /** A replica replaced a record's expired values with tombstones. */

@@ -44,6 +44,8 @@ class MessageCodecTest {
                     "RehashLeaves",
                     "Rehashed",
                     "CollectTombstones",
+                    "FoldTotals",
+                    "Totals",
                     "ConsensusMessage",
                     "FetchRecords",
                     "Records",

@@ -7,6 +7,7 @@ import coterie.ring.property.Gen;
 import coterie.storage.ExpectedVersion;
 import coterie.storage.Purge;
 import coterie.storage.SharedRecord;
+import coterie.storage.map.TotalVersion;
 import coterie.storage.merkle.TreeShape;
 import coterie.storage.merkle.VersionDigest;
 import coterie.storage.version.CausalContext;
@@ -51,7 +52,7 @@ final class RepairExamples {
         int copies = random.nextInt(1, 10);
         int first = random.nextInt(TreeShape.MAX_LEAVES);
         int last = random.nextInt(first, TreeShape.MAX_LEAVES);
-        return switch (random.nextInt(7)) {
+        return switch (random.nextInt(8)) {
             case 0 ->
                     new RepairRequest.TreeNode(
                             id, epoch, partition, copies, random.nextInt(4), first);
@@ -77,6 +78,13 @@ final class RepairExamples {
                             copies,
                             random.nextInt(copies, 10),
                             optionalKey(random));
+            case 7 ->
+                    new RepairRequest.FoldTotals(
+                            id,
+                            epoch,
+                            partition,
+                            Gen.oneOf(List.of(RepairRequest.Phase.values())).from(random),
+                            VERSIONS.from(random).key());
             case 5 ->
                     new RepairRequest.FindMissing(
                             id, epoch, partition, Gen.lists(VERSIONS, 0, 9).from(random));
@@ -92,7 +100,14 @@ final class RepairExamples {
     }
 
     static RepairReply reply(long id, Epoch epoch, SplittableGenerator random) {
-        return switch (random.nextInt(7)) {
+        return switch (random.nextInt(8)) {
+            case 7 ->
+                    new RepairReply.Totals(
+                            id,
+                            epoch,
+                            CONTEXTS.from(random).vector().stream()
+                                    .map(dot -> new TotalVersion(dot, random.nextInt(300)))
+                                    .toList());
             case 0 -> {
                 int children = random.nextBoolean() ? TreeShape.FAN_OUT : 0;
                 yield new RepairReply.TreeDigests(

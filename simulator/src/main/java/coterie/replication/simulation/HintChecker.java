@@ -9,8 +9,10 @@ import coterie.storage.CoordinatedWrite;
 import coterie.storage.DiscardCorruptHint;
 import coterie.storage.DropRecord;
 import coterie.storage.ExpireHint;
+import coterie.storage.Fold;
 import coterie.storage.FreeExpired;
 import coterie.storage.Hint;
+import coterie.storage.MapWrite;
 import coterie.storage.MarkHintExpirable;
 import coterie.storage.Merge;
 import coterie.storage.MergeDelta;
@@ -181,6 +183,8 @@ final class HintChecker {
             case StoreHint hint -> hint.counted();
             case CoordinatedWrite _ -> true;
             case StoreWriteAsHint _,
+                    MapWrite _,
+                    Fold _,
                     Merge _,
                     MergeDelta _,
                     Purge _,

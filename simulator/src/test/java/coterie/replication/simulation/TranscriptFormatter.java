@@ -149,6 +149,7 @@ final class TranscriptFormatter {
                             + (leaves.after() == null ? "" : " after " + leaves.after());
             case RepairRequest.RehashLeaves leaves ->
                     "RehashLeaves " + leaves.firstLeaf() + "…" + leaves.lastLeaf() + partition;
+            case RepairRequest.FoldTotals fold -> "FoldTotals, " + fold.phase() + " " + fold.key();
             case RepairRequest.CollectTombstones collect ->
                     "CollectTombstones, "
                             + collect.phase()
@@ -191,6 +192,7 @@ final class TranscriptFormatter {
                                     .map(version -> version.key().toString())
                                     .collect(Collectors.joining(" ", "[", "]"));
             case RepairReply.Rehashed _ -> "Rehashed";
+            case RepairReply.Totals named -> "Totals, " + named.totals().size();
             case RepairReply.Collected collected -> "Collected " + collected.which();
             case RepairReply.Verified verified ->
                     verified.withAll() ? "Verified" : "Verified not with all";

@@ -7,7 +7,9 @@ import coterie.storage.Cells;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
 import coterie.storage.CoordinatedWrite;
+import coterie.storage.Fold;
 import coterie.storage.FreeExpired;
+import coterie.storage.MapWrite;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
 import coterie.storage.Slot;
@@ -21,6 +23,7 @@ import coterie.storage.core.UpdateQueue.Pending;
 import coterie.storage.core.UpdateQueue.PendingCells;
 import coterie.storage.core.UpdateQueue.QueuedRepairChange;
 import coterie.storage.core.UpdateQueue.Work;
+import coterie.storage.map.Folding;
 import coterie.storage.table.BufferedCells;
 import coterie.storage.table.ChangeIndex;
 import coterie.storage.table.ChangeRows;
@@ -29,6 +32,7 @@ import coterie.storage.table.SideTableSummary;
 import coterie.storage.table.SideTransaction;
 import coterie.storage.table.StagedChange;
 import coterie.storage.version.DivergedException;
+import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -273,8 +277,7 @@ final class Applier {
             if (decision.change() instanceof Change.WriteRejection reject) {
                 return new UpdateOutcome.Refused(reject);
             }
-            if (step.update() instanceof CoordinatedWrite
-                    && decision.change() instanceof Change.Store store) {
+            if (issuesDots(step.update()) && decision.change() instanceof Change.Store store) {
                 written = store.record();
             }
             decisions.add(decision);
@@ -282,8 +285,12 @@ final class Applier {
         return null;
     }
 
+    private static boolean issuesDots(Update update) {
+        return update instanceof CoordinatedWrite || update instanceof MapWrite;
+    }
+
     private @Nullable StagedChange decide(Slot slot, Update update, ReadView snapshot) {
-        if (update instanceof CoordinatedWrite) {
+        if (issuesDots(update)) {
             dots.settle();
         }
         return switch (slot) {
@@ -303,6 +310,17 @@ final class Applier {
                     () -> {
                         moveExpiry(recordKey, free.rowMillis(), Value.NEVER);
                         staged.carryOut().run();
+                    });
+        }
+        if (update instanceof Fold fold
+                && !(change instanceof Change.Differs)
+                && held instanceof RecordLookup.Found(StoredRecord before)) {
+            StoredRecord after = change instanceof Change.Store store ? store.record() : before;
+            return new StagedChange(
+                    change,
+                    () -> {
+                        staged.carryOut().run();
+                        side(snapshot).listTotals(recordKey, after, fold.clusterMillis());
                     });
         }
         return staged;
@@ -332,7 +350,21 @@ final class Applier {
             changes.remove(key, false);
         }
         moveExpiry(recordKey, held.siblings().nextExpiryMillis(), Value.NEVER);
+        noteTotals(recordKey, held, Siblings.NONE, snapshot);
         side(snapshot).unlist(recordKey);
+    }
+
+    private void noteTotals(
+            byte[] recordKey, RecordLookup held, Siblings after, ReadView snapshot) {
+        if (held instanceof RecordLookup.Damaged
+                || hasManyEntries(held.siblings())
+                || hasManyEntries(after)) {
+            side(snapshot).noteTotals(recordKey, after);
+        }
+    }
+
+    private static boolean hasManyEntries(Siblings siblings) {
+        return siblings.values().size() > Folding.KEPT_TOTALS && siblings.hasEntries();
     }
 
     private void moveExpiry(byte[] recordKey, long fromMillis, long toMillis) {
@@ -362,6 +394,7 @@ final class Applier {
                 recordKey,
                 held.siblings().nextExpiryMillis(),
                 record.siblings().nextExpiryMillis());
+        noteTotals(recordKey, held, record.siblings(), snapshot);
         if (Purge.awaits(record, settings.keptIdle())) {
             side(snapshot).list(key, recordKey, record);
         } else if (held instanceof RecordLookup.Damaged

@@ -132,6 +132,7 @@ final class Memtable implements Overlay {
             add(ShardTable.EXPIRIES, isRemoved -> isRemoved);
             add(ShardTable.CELL_LISTING);
             add(ShardTable.CHANGES);
+            add(ShardTable.FOLDS);
             add(ShardTable.OWED);
             add(ShardTable.HINT_ORDER, isRemoved -> !isRemoved);
             add(ShardTable.HINTS);

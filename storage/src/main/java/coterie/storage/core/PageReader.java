@@ -10,6 +10,7 @@ import coterie.storage.CellLookup;
 import coterie.storage.CellScan;
 import coterie.storage.ChangeScan;
 import coterie.storage.ExpiryScan;
+import coterie.storage.FoldScan;
 import coterie.storage.Hint;
 import coterie.storage.HintLookup;
 import coterie.storage.HintScan;
@@ -19,11 +20,15 @@ import coterie.storage.RecordLookup;
 import coterie.storage.Scan;
 import coterie.storage.Slot;
 import coterie.storage.StampScan;
+import coterie.storage.StoredRecord;
 import coterie.storage.TableScan;
 import coterie.storage.TombstoneScan;
 import coterie.storage.codec.HintCodec;
+import coterie.storage.codec.Input;
 import coterie.storage.codec.KeyCodec;
 import coterie.storage.codec.MalformedException;
+import coterie.storage.map.Folding;
+import coterie.storage.map.TotalVersion;
 import coterie.storage.table.CellRows;
 import coterie.storage.table.ChangeRows;
 import coterie.storage.table.ExpiryRows;
@@ -36,6 +41,7 @@ import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.Objects;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.function.Predicate;
@@ -51,6 +57,8 @@ final class PageReader {
     private static final long MIN_LISTED_BYTES = 16L << 10;
 
     private static final long MAX_LISTED_BYTES = 1_000 * MIN_LISTED_BYTES;
+
+    private static final long MAX_FOLDED_BYTES = 1L << 20;
 
     /** Keeps a page of changes within the smallest frame between nodes. */
     private static final int MAX_CONTEXT_DOTS = 16_384;
@@ -133,6 +141,7 @@ final class PageReader {
                     case Listing listing -> keys(listing);
                     case HintScan scan -> hints(scan, unreadable);
                     case TombstoneScan scan -> tombstones(scan);
+                    case FoldScan scan -> folds(scan);
                     case ExpiryScan scan -> expiries(scan);
                     case CellScan scan -> cells(scan);
                     case CellLookup lookup -> cells(lookup);
@@ -311,6 +320,42 @@ final class PageReader {
                 (row, value) -> {
                     Key key = ReadView.keyOf(row);
                     return new Decoded<>(SideReader.entry(key, value), key, 0);
+                });
+    }
+
+    private Page<FoldScan.Entry, Key> folds(FoldScan scan) {
+        Range range = range(ShardTable.FOLDS, scan.partition(), scan.key());
+        if (scan.isOnlyKey()) {
+            byte[] only = KeyCodec.recordKey(scan.partition(), Objects.requireNonNull(scan.key()));
+            range =
+                    new Range(
+                            ShardTable.FOLDS,
+                            range.prefix(),
+                            only,
+                            row -> Arrays.equals(row, only));
+        }
+        return walk(
+                range,
+                Integer.MAX_VALUE,
+                MAX_FOLDED_BYTES,
+                (row, value) -> {
+                    Key key = ReadView.keyOf(row);
+                    Input in = new Input(value);
+                    long commit = in.u64();
+                    List<TotalVersion> listed = TotalVersion.decode(in);
+                    RecordLookup applied = above.get(row);
+                    RecordLookup held = applied != null ? applied : view.record(row);
+                    FoldScan.Entry entry =
+                            held instanceof RecordLookup.Found(StoredRecord record)
+                                            && record.verified()
+                                    ? new FoldScan.Entry(
+                                            key,
+                                            record.copies(),
+                                            commit,
+                                            Folding.unchanged(record.siblings(), listed))
+                                    : null;
+                    return new Decoded<>(
+                            entry, key, Math.max(MIN_LISTED_BYTES, held.siblings().sizeBytes()));
                 });
     }
 

@@ -35,8 +35,8 @@ final class Murmur3 {
      * The digest of a version. The words are: copies; the length of the bucket, its characters; the
      * length of the key, its bytes (eight in a word, the first the lowest, the last word filled
      * with zeros); then three lists, each its length and its dots: the context's vector, its single
-     * dots, the siblings, each of which is followed by 1 if it is a tombstone, else 0. A dot is its
-     * incarnation, its birth, its counter.
+     * dots, the siblings, each of which is followed by 1 if it is a tombstone, its revision plus 1
+     * if it is a folded total, else 0. A dot is its incarnation, its birth, its counter.
      */
     static VersionDigest digest(Key key, Siblings siblings, int copies) {
         Murmur3 hash = new Murmur3();
@@ -51,7 +51,8 @@ final class Murmur3 {
         for (int i = 0; i < values.size(); i++) {
             Sibling sibling = values.get(i);
             hash.add(sibling.dot());
-            hash.add(sibling.isTombstone() ? 1 : 0);
+            long revision = sibling.value().revision();
+            hash.add(sibling.isTombstone() || revision > 0 ? revision + 1 : 0);
         }
         return hash.end();
     }

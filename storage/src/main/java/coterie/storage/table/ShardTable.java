@@ -30,11 +30,22 @@ public enum ShardTable {
     /** The records and cells that have a value to free, by (kind, expiry time, record key). */
     EXPIRIES(10, "expiries"),
     /** The keys of buckets with a feed, in the order of their last change. */
-    CHANGES(11, "changes");
+    CHANGES(11, "changes"),
+    /** By record key, the totals of a map that this replica has listed for folding. */
+    FOLDS(12, "folds");
 
     /** Those that hold what a shard keeps beside its records. */
     public static final List<ShardTable> BESIDE =
-            List.of(HINTS, HINT_ORDER, TOMBSTONES, OWED, CELLS, CELL_LISTING, EXPIRIES, CHANGES);
+            List.of(
+                    HINTS,
+                    HINT_ORDER,
+                    TOMBSTONES,
+                    OWED,
+                    CELLS,
+                    CELL_LISTING,
+                    EXPIRIES,
+                    CHANGES,
+                    FOLDS);
 
     private final int number;
     private final String tableName;

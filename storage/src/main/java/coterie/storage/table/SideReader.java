@@ -108,7 +108,7 @@ public final class SideReader {
                     greatest[0] = Math.max(greatest[0], key.getLong(key.limit() - Long.BYTES));
                     return true;
                 });
-        for (ShardTable table : List.of(ShardTable.TOMBSTONES, ShardTable.OWED)) {
+        for (ShardTable table : List.of(ShardTable.TOMBSTONES, ShardTable.OWED, ShardTable.FOLDS)) {
             rows.walk(
                     table,
                     ANY,

@@ -19,7 +19,10 @@ import coterie.storage.codec.HintCodec;
 import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.VersionCodec;
+import coterie.storage.map.Folding;
+import coterie.storage.map.TotalVersion;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -294,6 +297,37 @@ public final class SideTransaction {
             rows.damaged(ShardTable.TOMBSTONES, e);
             return CausalContext.EMPTY;
         }
+    }
+
+    /** Keeps a row for a map exactly while it has too many totals. A new row lists none yet. */
+    public void noteTotals(byte[] recordKey, Siblings siblings) {
+        boolean hasRow = get(ShardTable.FOLDS, recordKey) != null;
+        if (!Folding.isDue(siblings)) {
+            if (hasRow) {
+                changes.remove(ShardTable.FOLDS, recordKey);
+            }
+        } else if (!hasRow) {
+            putTotals(recordKey, 0, List.of());
+        }
+    }
+
+    /** Lists the totals of a map again, as of this commit. */
+    public void listTotals(byte[] recordKey, StoredRecord record, long clusterMillis) {
+        if (Folding.isDue(record.siblings())) {
+            putTotals(
+                    recordKey,
+                    terms.commit(),
+                    Folding.list(record.siblings(), record.actor(), clusterMillis));
+        } else {
+            changes.remove(ShardTable.FOLDS, recordKey);
+        }
+    }
+
+    private void putTotals(byte[] recordKey, long commit, List<TotalVersion> totals) {
+        Output out = new Output();
+        out.u64(commit);
+        TotalVersion.encode(out, totals);
+        changes.put(ShardTable.FOLDS, recordKey, out.toBytes());
     }
 
     /** The record is gone, or nothing of it is to be forgotten. */

@@ -13,6 +13,12 @@ import java.util.Arrays;
         "ArrayRecordComponent") // equality is defined by the contents, below; a copy per read would
 // cost
 public record Content(String contentType, byte[] bytes, long expiresAtMillis) implements Value {
+    /**
+     * The type of a map's entries, which no client can send. Their bytes begin with a varint
+     * revision and a kind, 0 for a counter's total.
+     */
+    public static final String ENTRY_TYPE = "\0entry";
+
     /** A value that does not expire. */
     public Content(String contentType, byte[] bytes) {
         this(contentType, bytes, NEVER);
@@ -26,6 +32,35 @@ public record Content(String contentType, byte[] bytes, long expiresAtMillis) im
     @Override
     public boolean isExpiredAt(long nowMillis) {
         return expiresAtMillis <= nowMillis;
+    }
+
+    @Override
+    public boolean isEntry() {
+        return contentType.equals(ENTRY_TYPE);
+    }
+
+    @Override
+    public boolean isTotal() {
+        if (!isEntry()) {
+            return false;
+        }
+        int last = 0;
+        while (bytes[last] < 0) {
+            last++;
+        }
+        return bytes[last + 1] == 0;
+    }
+
+    @Override
+    public long revision() {
+        long revision = 0;
+        for (int i = 0; isEntry(); i++) {
+            revision |= (bytes[i] & 0x7FL) << (7 * i);
+            if (bytes[i] >= 0) {
+                break;
+            }
+        }
+        return revision;
     }
 
     @Override

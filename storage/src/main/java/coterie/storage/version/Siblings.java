@@ -87,18 +87,16 @@ public final class Siblings {
      * What both sides know: a sibling that both hold stays, one that a single side holds stays
      * unless the other side's context covers its dot, for then it was superseded there.
      *
-     * @throws DivergedException if both contexts are equal and the siblings without an expiry are
-     *     not, or if one dot stands for two values; no correct history brings that about
+     * @throws DivergedException if both contexts are equal and the siblings other than totals and
+     *     expiring values are not, or if one dot stands for two values; no correct history brings
+     *     that about
      */
     public Siblings merge(Siblings other) {
         if (context.equals(other.context)) {
             if (values.equals(other.values)) {
                 return this;
             }
-            // Replicas free and drop expired siblings without changing the context.
-            if (!withoutExpired(Value.MAX_EXPIRY_MILLIS)
-                    .values
-                    .equals(other.withoutExpired(Value.MAX_EXPIRY_MILLIS).values)) {
+            if (!permanent().equals(other.permanent())) {
                 throw new DivergedException(this, other);
             }
         }
@@ -120,10 +118,21 @@ public final class Siblings {
         return new Siblings(context.join(other.context), List.copyOf(merged));
     }
 
-    /** The tombstone of an expired value wins over that value. */
+    /** Replicas free expired siblings and fold totals without changing the context. */
+    private List<Sibling> permanent() {
+        return values.stream()
+                .filter(one ->
+                        !one.value().isExpiredAt(Value.MAX_EXPIRY_MILLIS) && !one.value().isTotal())
+                .toList();
+    }
+
+    /** The tombstone of an expired value wins over that value, and a fold over its parts. */
     private Sibling mergeSameDot(Sibling mine, Sibling theirs, Siblings other) {
         if (mine.equals(theirs)) {
             return mine;
+        }
+        if (mine.value().revision() != theirs.value().revision()) {
+            return mine.value().revision() > theirs.value().revision() ? mine : theirs;
         }
         if (mine.value().hasExpiry()
                 && (mine.equals(theirs.freed()) || theirs.equals(mine.freed()))) {
@@ -176,8 +185,18 @@ public final class Siblings {
      * nobody has decided.
      */
     public Siblings lastWrittenAlone() {
-        Sibling last = values.size() < 2 ? null : lastWritten();
+        Sibling last = values.size() < 2 || hasEntries() ? null : lastWritten();
         return last == null ? this : new Siblings(context, List.of(last));
+    }
+
+    /** Whether the key is a map, or has become one concurrently with a plain write. */
+    public boolean hasEntries() {
+        for (int i = 0; i < values.size(); i++) {
+            if (values.get(i).value().isEntry()) {
+                return true;
+            }
+        }
+        return false;
     }
 
     /** The same context without the siblings that have expired by this time. */

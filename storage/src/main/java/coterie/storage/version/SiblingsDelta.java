@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Siblings without the values that the receiver is expected to have. A dot is never issued twice,
- * so it identifies a value.
+ * so it identifies a value, except for a counter's total, which is never omitted.
  *
  * @param outline all siblings and their context, with an empty placeholder for each omitted value.
  *     It must never be stored or merged
@@ -42,7 +42,7 @@ public record SiblingsDelta(Siblings outline, BitSet omitted) {
         long bytes = 0;
         for (int i = 0; i < outline.size(); i++) {
             Sibling sibling = outline.get(i);
-            if (!sibling.isTombstone() && isKnown.test(sibling)) {
+            if (!sibling.isTombstone() && !sibling.value().isTotal() && isKnown.test(sibling)) {
                 bytes += sibling.value().sizeBytes();
                 omitted.set(i);
                 outline.set(i, new Sibling(sibling.dot(), sibling.writtenAtMillis(), PLACEHOLDER));

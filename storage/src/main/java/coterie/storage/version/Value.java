@@ -26,4 +26,19 @@ public sealed interface Value permits Content, Tombstone {
 
     /** Whether it has expired by this time, which may be {@link #NO_TIME}. */
     boolean isExpiredAt(long nowMillis);
+
+    /** Whether it is an entry of a map. */
+    default boolean isEntry() {
+        return false;
+    }
+
+    /** Whether it is a share of a counter. Folding changes and removes those without a new dot. */
+    default boolean isTotal() {
+        return false;
+    }
+
+    /** How often totals have been folded into it. */
+    default long revision() {
+        return 0;
+    }
 }

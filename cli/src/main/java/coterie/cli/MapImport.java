@@ -1,0 +1,140 @@
+package coterie.cli;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.util.RawValue;
+import coterie.http.edge.Json;
+import coterie.http.keys.EmbeddedValue;
+import coterie.http.keys.MapDocument;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Replaces the value of a key with an exported map. */
+final class MapImport {
+
+    private static final Map<String, String> MEMBERS =
+            Map.of(
+                    "counters",
+                    "increment",
+                    "sets",
+                    "add",
+                    "registers",
+                    "assign",
+                    "flags",
+                    "enable");
+
+    /** A counter beyond 64 bits takes several increments. */
+    private static final int MAX_COUNTER_BITS = 74;
+
+    private final Map<String, Object> update = new LinkedHashMap<>();
+    private final Map<String, BigInteger> counters = new LinkedHashMap<>();
+    private final Set<String> fields = new LinkedHashSet<>();
+
+    static boolean isMap(ObjectLine.Restored value) {
+        return value.contentType().equals(MapDocument.CONTENT_TYPE);
+    }
+
+    /**
+     * @throws ProblemException if the value is not a valid map
+     */
+    MapImport(ObjectLine.Restored map) {
+        byte[] json = Objects.requireNonNullElse(map.bytes(), new byte[0]);
+        try (JsonParser parser = ObjectLine.FACTORY.createParser(json)) {
+            parser.nextToken();
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                String member = parser.currentName();
+                if (!MEMBERS.containsKey(member)) {
+                    throw new IOException("it has the unknown member '" + member + "'");
+                }
+                parser.nextToken();
+                byte[] group = EmbeddedValue.json(parser, json, false);
+                update.put(MEMBERS.get(member), new RawValue(new String(group, UTF_8)));
+                readFields(member, group);
+            }
+        } catch (IOException e) {
+            throw new ProblemException(
+                    "bad-line: the map is not valid: "
+                            + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
+        }
+    }
+
+    private void readFields(String member, byte[] group) throws IOException {
+        try (JsonParser parser = ObjectLine.FACTORY.createParser(group)) {
+            parser.nextToken();
+            for (JsonToken token = parser.nextToken();
+                    token == JsonToken.FIELD_NAME || token == JsonToken.VALUE_STRING;
+                    token = parser.nextToken()) {
+                String field = parser.getText();
+                fields.add(field);
+                if (token == JsonToken.FIELD_NAME) {
+                    JsonToken value = parser.nextToken();
+                    if (member.equals("counters")) {
+                        if (value != JsonToken.VALUE_NUMBER_INT
+                                || parser.getBigIntegerValue().bitLength() > MAX_COUNTER_BITS) {
+                            throw new IOException(
+                                    "the counter '"
+                                            + field
+                                            + "' must be an integer of at most "
+                                            + MAX_COUNTER_BITS
+                                            + " bits");
+                        }
+                        counters.put(field, parser.getBigIntegerValue());
+                    }
+                    parser.skipChildren();
+                }
+            }
+        }
+    }
+
+    /**
+     * Clears the old fields in the same update. After a separate delete, a replica that had missed
+     * it would continue its old totals.
+     *
+     * @param held the key's present values
+     * @param context that of the read which found them
+     */
+    void store(
+            ImportedLine.Target target,
+            String path,
+            List<ObjectLine.Restored> held,
+            @Nullable String context) {
+        Set<String> cleared = Set.of();
+        String seen = context;
+        if (held.size() == 1 && isMap(held.getFirst())) {
+            cleared = new MapImport(held.getFirst()).fields;
+        } else if (!held.isEmpty()) {
+            seen = target.delete(path, context);
+        }
+        update.put("clear", cleared);
+        do {
+            update.put("increment", takeAmounts());
+            Map<String, String> headers = new LinkedHashMap<>(target.writeHeaders());
+            ClientOptions.Consistency.put(headers, "Coterie-Context", seen);
+            target.client().request("POST", path, headers, Json.bytes(update)).successful();
+            update.clear();
+        } while (!counters.isEmpty());
+    }
+
+    private Map<String, Long> takeAmounts() {
+        Map<String, Long> amounts = new LinkedHashMap<>();
+        counters.replaceAll((field, total) -> {
+            long amount =
+                    total.bitLength() < Long.SIZE
+                            ? total.longValue()
+                            : total.signum() * Long.MAX_VALUE;
+            amounts.put(field, amount);
+            return total.subtract(BigInteger.valueOf(amount));
+        });
+        counters.values().removeIf(rest -> rest.signum() == 0);
+        return amounts;
+    }
+}

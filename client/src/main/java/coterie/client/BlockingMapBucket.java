@@ -1,0 +1,59 @@
+package coterie.client;
+
+import static coterie.client.BlockingCoterie.await;
+
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+
+/**
+ * A view of a {@link MapBucket} whose methods wait for their result, and throw a {@link
+ * CoterieException} directly.
+ */
+public final class BlockingMapBucket {
+
+    private final MapBucket maps;
+
+    BlockingMapBucket(MapBucket maps) {
+        this.maps = maps;
+    }
+
+    /** See {@link MapBucket#get}. */
+    public MapValue get(String key) {
+        return await(maps.get(key));
+    }
+
+    /** See {@link MapBucket#getVersioned}. */
+    public Versioned<MapValue> getVersioned(String key) {
+        return await(maps.getVersioned(key));
+    }
+
+    /** See {@link MapBucket#update}. */
+    public void update(String key, Consumer<MapChanges> changes) {
+        await(maps.update(key, changes));
+    }
+
+    /** See {@link MapBucket#delete}. */
+    public Versioned<MapValue> delete(Versioned<MapValue> seen) {
+        return await(maps.delete(seen));
+    }
+
+    /** See {@link BlockingBucket#keys}. */
+    public Stream<String> keys(String prefix) {
+        return KeyPage.stream(after -> maps.keys(prefix, after));
+    }
+
+    /** See {@link MapBucket#changes}. */
+    public ChangePage<MapValue> changes(String cursor, ChangeOptions options) {
+        return await(maps.changes(cursor, options));
+    }
+
+    /** See {@link MapBucket#watch}. Interrupt the thread to stop waiting. */
+    public Versioned<MapValue> watch(Versioned<MapValue> seen) {
+        return await(maps.watch(seen));
+    }
+
+    /** The asynchronous bucket. */
+    public MapBucket async() {
+        return maps;
+    }
+}

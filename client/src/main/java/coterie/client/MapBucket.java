@@ -1,0 +1,85 @@
+package coterie.client;
+
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads and updates the maps of one bucket. A map has counters, sets, registers and flags, and
+ * merges concurrent updates by itself. A key that has a plain value fails with the code {@code
+ * conflict}.
+ */
+public final class MapBucket {
+
+    private static final Codec<MapValue> CODEC =
+            new Codec<>(
+                    "application/vnd.coterie.map+json",
+                    map -> {
+                        throw new UnsupportedOperationException("a map is updated, not written");
+                    },
+                    MapValue::decode);
+
+    private final Coterie client;
+    private final Bucket<MapValue> bucket;
+
+    MapBucket(Coterie client, String name) {
+        this.client = client;
+        // A map has no siblings but plain values, which cannot be decoded.
+        this.bucket = client.bucket(name, CODEC, (one, other) -> one);
+    }
+
+    /** Reads a map. A key without a value is {@link MapValue#EMPTY}. */
+    public CompletableFuture<MapValue> get(String key) {
+        return getVersioned(key).thenApply(read -> read.value().orElse(MapValue.EMPTY));
+    }
+
+    /**
+     * Reads a map with its context, for {@link MapChanges#seen}, {@link #delete} and {@link
+     * #watch}.
+     */
+    public CompletableFuture<Versioned<MapValue>> getVersioned(String key) {
+        return bucket.get(key);
+    }
+
+    /**
+     * Applies changes atomically. After an unknown outcome, the update is retried only with {@link
+     * MapChanges#once()}.
+     *
+     * <pre>{@code
+     * pages.update("home", u -> u.increment("visits", 1).add("tags", "new"));
+     * }</pre>
+     */
+    public CompletableFuture<Void> update(String key, Consumer<MapChanges> changes) {
+        return client.send(MapChanges.of(changes).addTo(bucket.request("POST", key)))
+                .thenAccept(Response::successful);
+    }
+
+    /** See {@link Bucket#delete}. */
+    public CompletableFuture<Versioned<MapValue>> delete(Versioned<MapValue> seen) {
+        return bucket.delete(seen);
+    }
+
+    /** See {@link Bucket#keys}. */
+    public CompletableFuture<KeyPage> keys(String prefix, @Nullable String after) {
+        return bucket.keys(prefix, after);
+    }
+
+    /** See {@link Bucket#changes(String, ChangeOptions)}. */
+    public CompletableFuture<ChangePage<MapValue>> changes(String cursor, ChangeOptions options) {
+        return bucket.changes(cursor, options);
+    }
+
+    /** See {@link Bucket#watch}. */
+    public CompletableFuture<Versioned<MapValue>> watch(Versioned<MapValue> seen) {
+        return bucket.watch(seen);
+    }
+
+    /** Returns a view of this bucket whose methods wait for their result. */
+    public BlockingMapBucket blocking() {
+        return new BlockingMapBucket(this);
+    }
+
+    Bucket<MapValue> bucket() {
+        return bucket;
+    }
+}

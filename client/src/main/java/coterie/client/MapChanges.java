@@ -1,0 +1,124 @@
+package coterie.client;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import com.fasterxml.jackson.databind.util.RawValue;
+import java.util.UUID;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The changes of one atomic update of a map. Removals apply first, in whatever order they are
+ * named. Not thread-safe.
+ */
+public final class MapChanges {
+
+    private final ObjectNode json = DocumentCodec.JSON.createObjectNode();
+    private @Nullable String requestId;
+    private @Nullable String context;
+
+    private MapChanges() {}
+
+    static MapChanges of(Consumer<MapChanges> changes) {
+        MapChanges collected = new MapChanges();
+        changes.accept(collected);
+        return collected;
+    }
+
+    /** Adds to a counter. Concurrent increments all count. */
+    public MapChanges increment(String field, long amount) {
+        ObjectNode amounts = json.withObjectProperty("increment");
+        amounts.put(checked(field), Math.addExact(amounts.path(field).longValue(), amount));
+        return this;
+    }
+
+    /** Adds elements to a set. This wins over a concurrent removal. */
+    public MapChanges add(String field, String... elements) {
+        return append(json.withObjectProperty("add"), checked(field), elements);
+    }
+
+    /** Removes elements from a set, if they are present. */
+    public MapChanges remove(String field, String... elements) {
+        return append(json.withObjectProperty("remove"), checked(field), elements);
+    }
+
+    /**
+     * Sets a register to a value, converted as by {@link Codec#json(Class)}. The later write wins.
+     */
+    public MapChanges assign(String field, @Nullable Object value) {
+        String text =
+                value == null ? "null" : new String(Codec.json(Object.class).encode(value), UTF_8);
+        json.withObjectProperty("assign").putRawValue(checked(field), new RawValue(text));
+        return this;
+    }
+
+    /** Enables a flag. This wins over a concurrent {@link #disable}. */
+    public MapChanges enable(String field) {
+        return append(json, "enable", field);
+    }
+
+    /** Disables a flag. */
+    public MapChanges disable(String field) {
+        return append(json, "disable", field);
+    }
+
+    /** Removes the fields of this name. What is updated concurrently stays. */
+    public MapChanges clear(String field) {
+        return append(json, "clear", field);
+    }
+
+    /** Limits the removals to what this read has seen, instead of what the cluster has now. */
+    public MapChanges seen(Versioned<MapValue> read) {
+        if (read.version() == null) {
+            throw new IllegalArgumentException(
+                    "'" + read.key() + "' had no value, so there is nothing to remove");
+        }
+        context = read.version();
+        return this;
+    }
+
+    /**
+     * Makes the increments count once, so that the client retries the update after an unknown
+     * outcome. A key takes about five such updates per second.
+     */
+    public MapChanges once() {
+        return once(UUID.randomUUID().toString());
+    }
+
+    /**
+     * Like {@link #once()}, with a unique id under which you may repeat the update for 10 minutes.
+     */
+    public MapChanges once(String id) {
+        requestId = id;
+        return this;
+    }
+
+    private MapChanges append(ObjectNode parent, String name, String... strings) {
+        for (String string : strings) {
+            parent.withArrayProperty(name).add(checked(string));
+        }
+        return this;
+    }
+
+    private static String checked(String text) {
+        Request.requireEncodable(text);
+        return text;
+    }
+
+    Request addTo(Request request) {
+        return request.with("Coterie-Request-Id", requestId)
+                .with("Coterie-Context", context)
+                .withBody("application/json", json.toString().getBytes(UTF_8));
+    }
+
+    void addTo(ObjectNode batchEntry) {
+        batchEntry.set("update", json);
+        if (requestId != null) {
+            batchEntry.put("requestId", requestId);
+        }
+        if (context != null) {
+            batchEntry.put("context", context);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package coterie.client;
+
+import com.fasterxml.jackson.databind.DeserializationFeature;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.cfg.JsonNodeFeature;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.util.Collections;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.function.Function;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The fields of a map, sorted by name. A field that is missing counts as zero, empty or disabled.
+ *
+ * @param counters exact, because a sum can exceed 64 bits
+ */
+public record MapValue(
+        Map<String, BigInteger> counters,
+        Map<String, Set<String>> sets,
+        Map<String, JsonNode> registers,
+        Set<String> flags) {
+
+    /** What a key without a value has. */
+    public static final MapValue EMPTY = new MapValue(Map.of(), Map.of(), Map.of(), Set.of());
+
+    private static final List<String> MEMBERS = List.of("counters", "sets", "registers", "flags");
+
+    /**
+     * Returns a counter's value.
+     *
+     * @throws ArithmeticException if it exceeds 64 bits
+     */
+    public long counter(String field) {
+        return counters.getOrDefault(field, BigInteger.ZERO).longValueExact();
+    }
+
+    /** Returns the elements of a set. */
+    public Set<String> set(String field) {
+        return sets.getOrDefault(field, Set.of());
+    }
+
+    /** Returns a register's value, converted as by {@link Codec#json(Class)}. */
+    public <T> Optional<T> register(String field, Class<T> type) {
+        return Optional.ofNullable(registers.get(field))
+                .map(json -> JsonValues.MAPPER.convertValue(json, type));
+    }
+
+    /** Returns whether a flag is enabled. */
+    public boolean flag(String field) {
+        return flags.contains(field);
+    }
+
+    static MapValue decode(byte[] bytes) {
+        JsonNode map;
+        try {
+            map =
+                    DocumentCodec.JSON
+                            .reader()
+                            .with(DeserializationFeature.USE_BIG_DECIMAL_FOR_FLOATS)
+                            .without(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES)
+                            .readTree(bytes);
+        } catch (IOException e) {
+            throw notAMap(e);
+        }
+        if (map.isEmpty() || MEMBERS.stream().filter(map::has).count() != map.size()) {
+            throw notAMap(null);
+        }
+        return new MapValue(
+                fields(map.path("counters"), JsonNode::bigIntegerValue),
+                fields(map.path("sets"), MapValue::strings),
+                fields(map.path("registers"), json -> json),
+                strings(map.path("flags")));
+    }
+
+    private static CoterieException notAMap(@Nullable IOException cause) {
+        return new CoterieException(
+                409, "conflict", "the key has a plain value, not a map", false, cause);
+    }
+
+    private static <T> Map<String, T> fields(JsonNode object, Function<JsonNode, T> conversion) {
+        Map<String, T> fields = new LinkedHashMap<>();
+        object.properties()
+                .forEach(field -> fields.put(field.getKey(), conversion.apply(field.getValue())));
+        return Collections.unmodifiableMap(fields);
+    }
+
+    private static Set<String> strings(JsonNode array) {
+        Set<String> strings = new LinkedHashSet<>();
+        array.forEach(element -> strings.add(element.asText()));
+        return Collections.unmodifiableSet(strings);
+    }
+}

@@ -1,0 +1,69 @@
+package coterie.http.keys;
+
+import com.fasterxml.jackson.databind.util.RawValue;
+import coterie.http.edge.Json;
+import coterie.storage.map.MapView;
+import coterie.storage.version.Content;
+import coterie.storage.version.Dot;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+
+/** Shows the entries of a map as one JSON value. */
+public final class MapDocument {
+
+    public static final String CONTENT_TYPE = "application/vnd.coterie.map+json";
+
+    private MapDocument() {}
+
+    /**
+     * The siblings that a client sees: any plain values, and one for all entries. It has the least
+     * of their dots, which folding keeps.
+     */
+    public static Siblings shown(Siblings siblings) {
+        if (!siblings.hasEntries()) {
+            return siblings;
+        }
+        List<Sibling> shown = new ArrayList<>();
+        Dot least = null;
+        long latestMillis = Long.MIN_VALUE;
+        for (Sibling sibling : siblings.values()) {
+            if (sibling.value().isEntry()) {
+                least = least == null ? sibling.dot() : least;
+            } else if (!sibling.isTombstone()) {
+                shown.add(sibling);
+                continue;
+            }
+            latestMillis = Math.max(latestMillis, sibling.writtenAtMillis());
+        }
+        shown.add(
+                new Sibling(
+                        Objects.requireNonNull(least),
+                        latestMillis,
+                        new Content(CONTENT_TYPE, toJson(MapView.of(siblings)))));
+        return Siblings.of(siblings.context(), shown);
+    }
+
+    private static byte[] toJson(MapView map) {
+        Map<String, Object> document = new LinkedHashMap<>();
+        if (!map.counters().isEmpty()) {
+            document.put("counters", map.counters());
+        }
+        if (!map.sets().isEmpty()) {
+            document.put("sets", map.sets());
+        }
+        if (!map.registers().isEmpty()) {
+            Map<String, RawValue> registers = new LinkedHashMap<>();
+            map.registers().forEach((name, json) -> registers.put(name, new RawValue(json)));
+            document.put("registers", registers);
+        }
+        if (!map.flags().isEmpty()) {
+            document.put("flags", map.flags());
+        }
+        return Json.bytes(document);
+    }
+}

@@ -1,0 +1,199 @@
+package coterie.http.keys;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonGenerator;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import coterie.http.edge.Json;
+import coterie.http.edge.RequestRejectedException;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.util.HashSet;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Parses and validates the JSON of a map's update. */
+final class MapUpdateBody {
+
+    private static final List<String> MEMBERS =
+            List.of("increment", "add", "remove", "assign", "enable", "disable", "clear");
+
+    private final JsonParser parser;
+    private final String requestId;
+    private final Set<MapEntry> added = new LinkedHashSet<>();
+    private final Set<MapEntry> removed = new LinkedHashSet<>();
+    private final Set<String> cleared = new LinkedHashSet<>();
+
+    /** Reads the value at which the parser stands, for a field's name. */
+    private interface FieldReader {
+        void read(String field) throws IOException;
+    }
+
+    private MapUpdateBody(JsonParser parser, String requestId) {
+        this.parser = parser;
+        this.requestId = requestId;
+    }
+
+    /** JSON takes more bytes than entries, and one update must be able to replace a whole map. */
+    static int maxBytes(int maxValueBytes) {
+        return 2 * maxValueBytes;
+    }
+
+    /**
+     * @param maxBytes the maximum size of the map
+     * @throws RequestRejectedException naming what is wrong
+     */
+    static MapUpdate parse(byte[] json, @Nullable String requestId, int maxBytes) {
+        try (JsonParser parser = Json.FACTORY.createParser(json)) {
+            MapUpdateBody body = new MapUpdateBody(parser, requestId == null ? "" : requestId);
+            parser.nextToken();
+            body.readObject("the update", body::readMember);
+            if (parser.nextToken() != null) {
+                throw RequestRejectedException.badRequest(
+                        "the update must be one JSON object, but more follows it");
+            }
+            if (body.added.isEmpty() && body.removed.isEmpty() && body.cleared.isEmpty()) {
+                throw RequestRejectedException.badRequest(
+                        "the update is empty, but must change something with one of " + MEMBERS);
+            }
+            return new MapUpdate(
+                    List.copyOf(body.added),
+                    List.copyOf(body.removed),
+                    List.copyOf(body.cleared),
+                    maxBytes);
+        } catch (IOException e) {
+            throw Json.notJson(e);
+        }
+    }
+
+    private void readMember(String member) throws IOException {
+        String place = "'" + member + "'";
+        switch (member) {
+            case "increment" ->
+                    readFields(
+                            place,
+                            field -> added.add(MapEntry.counter(field, requestId, amount(field))));
+            case "add" -> readFields(place, field -> readElements(field, added));
+            case "remove" -> readFields(place, field -> readElements(field, removed));
+            case "assign" ->
+                    readFields(place, field -> added.add(MapEntry.register(field, compactValue())));
+            case "enable" -> readStrings(place, name -> added.add(MapEntry.flag(name(name))));
+            case "disable" -> readStrings(place, name -> removed.add(MapEntry.flag(name(name))));
+            case "clear" -> readStrings(place, name -> cleared.add(name(name)));
+            default ->
+                    throw RequestRejectedException.badRequest(
+                            "the update has "
+                                    + KeyEntry.shown(member)
+                                    + ", but may have only "
+                                    + MEMBERS);
+        }
+    }
+
+    private void readFields(String place, FieldReader reader) throws IOException {
+        readObject(place, field -> reader.read(name(field)));
+    }
+
+    private void readObject(String place, FieldReader reader) throws IOException {
+        require(JsonToken.START_OBJECT, place, "a JSON object");
+        Set<String> names = new HashSet<>();
+        while (parser.nextToken() == JsonToken.FIELD_NAME) {
+            String name = parser.currentName();
+            if (!names.add(name)) {
+                throw RequestRejectedException.badRequest(
+                        place + " has " + KeyEntry.shown(name) + " twice");
+            }
+            parser.nextToken();
+            reader.read(name);
+        }
+    }
+
+    private void readElements(String field, Set<MapEntry> into) throws IOException {
+        readStrings(
+                "the set " + KeyEntry.shown(field),
+                element ->
+                        into.add(
+                                MapEntry.element(
+                                        field,
+                                        checked(
+                                                "the element",
+                                                element,
+                                                0,
+                                                MapEntry.MAX_ELEMENT_BYTES))));
+    }
+
+    private void readStrings(String place, Consumer<String> reader) throws IOException {
+        require(JsonToken.START_ARRAY, place, "an array of strings");
+        while (parser.nextToken() != JsonToken.END_ARRAY) {
+            require(JsonToken.VALUE_STRING, "an element of " + place, "a string");
+            reader.accept(parser.getText());
+        }
+    }
+
+    private long amount(String field) throws IOException {
+        if (parser.currentToken() != JsonToken.VALUE_NUMBER_INT
+                || parser.getNumberType() == JsonParser.NumberType.BIG_INTEGER) {
+            throw wrong("the increment of " + KeyEntry.shown(field), "a signed 64-bit integer");
+        }
+        return parser.getLongValue();
+    }
+
+    /**
+     * Without white space, so that a map fits one line, and with numbers exactly as they were sent.
+     */
+    private String compactValue() throws IOException {
+        ByteArrayOutputStream bytes = new ByteArrayOutputStream();
+        try (JsonGenerator json = Json.FACTORY.createGenerator(bytes)) {
+            int depth = 0;
+            do {
+                JsonToken token = depth == 0 ? parser.currentToken() : parser.nextToken();
+                if (token.isNumeric()) {
+                    json.writeNumber(parser.getText());
+                } else {
+                    json.copyCurrentEvent(parser);
+                }
+                depth += token.isStructStart() ? 1 : token.isStructEnd() ? -1 : 0;
+            } while (depth > 0);
+        }
+        return bytes.toString(UTF_8);
+    }
+
+    private static String name(String name) {
+        return checked("the field name", name, 1, MapEntry.MAX_FIELD_BYTES);
+    }
+
+    private static String checked(String what, String text, int minBytes, int maxBytes) {
+        byte[] bytes = text.getBytes(UTF_8);
+        if (bytes.length < minBytes || bytes.length > maxBytes) {
+            throw RequestRejectedException.badRequest(
+                    "%s %s has %s bytes, but must have %s to %s"
+                            .formatted(
+                                    what, KeyEntry.shown(text), bytes.length, minBytes, maxBytes));
+        }
+        if (!new String(bytes, UTF_8).equals(text)) {
+            throw RequestRejectedException.badRequest(
+                    what
+                            + " "
+                            + KeyEntry.shown(new String(bytes, UTF_8))
+                            + " has an unpaired surrogate");
+        }
+        return text;
+    }
+
+    private void require(JsonToken token, String place, String rule) throws IOException {
+        if (parser.currentToken() != token) {
+            throw wrong(place, rule);
+        }
+    }
+
+    private RequestRejectedException wrong(String place, String rule) throws IOException {
+        String given = parser.currentToken() == null ? "empty" : KeyEntry.shown(parser.getText());
+        return RequestRejectedException.badRequest(
+                place + " is " + given + ", but must be " + rule);
+    }
+}

@@ -1,0 +1,75 @@
+package coterie.storage.map;
+
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Siblings;
+import java.math.BigInteger;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.Map;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+
+/**
+ * What a reader sees of a map's entries. Names and elements are sorted by code point.
+ *
+ * @param registers the JSON of each register
+ */
+public record MapView(
+        SortedMap<String, BigInteger> counters,
+        SortedMap<String, SortedSet<String>> sets,
+        SortedMap<String, String> registers,
+        SortedSet<String> flags) {
+
+    private static final Comparator<String> ORDER = MapView::compareCodePoints;
+
+    public static MapView of(Siblings siblings) {
+        MapView view =
+                new MapView(
+                        new TreeMap<>(ORDER),
+                        new TreeMap<>(ORDER),
+                        new TreeMap<>(ORDER),
+                        new TreeSet<>(ORDER));
+        Set<MapEntry.Identity> counted = new HashSet<>();
+        Map<String, Long> assignedMillis = new HashMap<>();
+        for (Sibling sibling : siblings.values()) {
+            MapEntry entry = MapEntry.of(sibling);
+            if (entry == null) {
+                continue;
+            }
+            String field = entry.field();
+            switch (entry.kind()) {
+                case COUNTER -> {
+                    if (!entry.hasRequestId() || counted.add(entry.identity())) {
+                        view.counters.merge(field, entry.total(), BigInteger::add);
+                    }
+                }
+                case SET ->
+                        view.sets
+                                .computeIfAbsent(field, _ -> new TreeSet<>(ORDER))
+                                .add(entry.text());
+                case REGISTER -> {
+                    // Siblings are sorted by dot, so the greater dot wins a tie.
+                    long millis = sibling.writtenAtMillis();
+                    if (assignedMillis.merge(field, millis, Math::max) == millis) {
+                        view.registers.put(field, entry.text());
+                    }
+                }
+                case FLAG -> view.flags.add(field);
+            }
+        }
+        return view;
+    }
+
+    private static int compareCodePoints(String one, String other) {
+        for (int i = 0; i < Math.min(one.length(), other.length()); i++) {
+            if (one.charAt(i) != other.charAt(i)) {
+                return Integer.compare(one.codePointAt(i), other.codePointAt(i));
+            }
+        }
+        return Integer.compare(one.length(), other.length());
+    }
+}

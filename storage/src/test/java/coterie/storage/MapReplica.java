@@ -1,0 +1,120 @@
+package coterie.storage;
+
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.map.MapView;
+import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
+import java.math.BigInteger;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** One replica of one map, with the real updates but without an engine. */
+final class MapReplica implements DotSource {
+
+    static final long NOW_MILLIS = 1_800_000_000_000L;
+
+    RecordLookup held = RecordLookup.Missing.MISSING;
+    long wallMillis = NOW_MILLIS;
+    private long incarnation;
+    private long counter;
+
+    /** Its dots sort by this number. */
+    MapReplica(int number) {
+        incarnation = number * 1_000_000L;
+    }
+
+    @Override
+    public long incarnation() {
+        return incarnation;
+    }
+
+    @Override
+    public long last() {
+        return counter;
+    }
+
+    @Override
+    public long next() {
+        return ++counter;
+    }
+
+    @Override
+    public void renew() {
+        incarnation++;
+    }
+
+    static MapUpdate adding(MapEntry... entries) {
+        return new MapUpdate(List.of(entries), List.of(), List.of(), 1 << 20);
+    }
+
+    static MapUpdate removing(MapEntry... entries) {
+        return new MapUpdate(List.of(), List.of(entries), List.of(), 1 << 20);
+    }
+
+    static MapUpdate clearing(String field) {
+        return new MapUpdate(List.of(), List.of(), List.of(field), 1 << 20);
+    }
+
+    Change apply(Update update) {
+        Change change = update.apply(held, this);
+        if (change instanceof Change.Store store) {
+            held = new RecordLookup.Found(store.record());
+        }
+        return change;
+    }
+
+    Change update(MapUpdate update, Siblings read, @Nullable CausalContext seen) {
+        MapUpdate sent = Objects.requireNonNull(MapUpdate.of(update.toContent()));
+        return apply(new MapWrite(sent, read, seen, wallMillis, 3, NOW_MILLIS));
+    }
+
+    /** Its removals find what this replica has. */
+    Change update(MapUpdate update) {
+        return update(update, siblings(), null);
+    }
+
+    void increment(String requestId, long amount) {
+        update(adding(MapEntry.counter("n", requestId, amount)));
+    }
+
+    Change write(Value value, @Nullable CausalContext seen) {
+        return apply(
+                new CoordinatedWrite(seen, value, wallMillis, 3, new SiblingLimits(100, 1 << 20)));
+    }
+
+    void merge(Siblings other) {
+        apply(new Merge(new SharedRecord(other, 3), false));
+    }
+
+    void replace(Siblings siblings) {
+        held = new RecordLookup.Found(new StoredRecord(siblings, 3, actor(), true));
+    }
+
+    @Nullable Actor actor() {
+        return held instanceof RecordLookup.Found found ? found.record().actor() : null;
+    }
+
+    Siblings siblings() {
+        return held.siblings();
+    }
+
+    MapView view() {
+        return MapView.of(siblings());
+    }
+
+    long count() {
+        return view().counters().getOrDefault("n", BigInteger.ZERO).longValueExact();
+    }
+
+    static void sync(MapReplica... replicas) {
+        for (MapReplica one : replicas) {
+            for (MapReplica other : replicas) {
+                other.merge(one.siblings());
+            }
+        }
+    }
+}

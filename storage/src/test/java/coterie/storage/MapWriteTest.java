@@ -1,0 +1,205 @@
+package coterie.storage;
+
+import static coterie.storage.MapReplica.adding;
+import static coterie.storage.MapReplica.clearing;
+import static coterie.storage.MapReplica.removing;
+import static coterie.storage.MapReplica.sync;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.property.Property;
+import coterie.storage.map.Folding;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.SiblingsDelta;
+import coterie.storage.version.Tombstone;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+class MapWriteTest {
+
+    private static final Content PLAIN = new Content("text/plain", new byte[] {1});
+    private static final MapEntry TEA = MapEntry.element("items", "tea");
+
+    private final MapReplica a = new MapReplica(1);
+    private final MapReplica b = new MapReplica(2);
+
+    @Test
+    void replicasConvergeAndCountEachIncrementOnceInAnySchedule() {
+        Property.forAll(
+                300,
+                random -> random.nextLong(),
+                seed -> {
+                    SplittableRandom random = new SplittableRandom(seed);
+                    MapReplica[] replicas = {
+                        new MapReplica(1), new MapReplica(2), new MapReplica(3)
+                    };
+                    List<Siblings> inFlight = new ArrayList<>(List.of(Siblings.NONE));
+                    Set<Integer> ids = new HashSet<>();
+                    long sum = 0;
+                    for (int step = 0; step < 60; step++) {
+                        MapReplica one = replicas[random.nextInt(3)];
+                        int number = random.nextInt(12);
+                        MapEntry element = MapEntry.element("s", "e" + number % 3);
+                        switch (random.nextInt(7)) {
+                            case 0 -> {
+                                one.increment("", number - 5);
+                                sum += number - 5;
+                            }
+                            case 1 -> {
+                                one.increment("id" + number, number);
+                                sum += ids.add(number) ? number : 0;
+                            }
+                            case 2 ->
+                                    one.update(adding(element, MapEntry.register("r", "" + step)));
+                            case 3 ->
+                                    one.update(
+                                            removing(element),
+                                            inFlight.get(random.nextInt(inFlight.size())),
+                                            null);
+                            case 4 -> one.renew();
+                            default -> one.merge(inFlight.get(random.nextInt(inFlight.size())));
+                        }
+                        inFlight.add(one.siblings());
+                    }
+                    sync(replicas);
+                    inFlight.forEach(replicas[0]::merge);
+
+                    assertThat(replicas[0].count()).isEqualTo(sum);
+                    assertThat(Stream.of(replicas).map(MapReplica::siblings))
+                            .containsOnly(replicas[1].siblings());
+                });
+    }
+
+    @Test
+    void anAddWinsOverAConcurrentRemovalAndARemovalStays() {
+        MapEntry milk = MapEntry.element("items", "milk");
+        a.update(adding(TEA, milk, MapEntry.flag("open")));
+        Siblings old = a.siblings();
+        sync(a, b);
+
+        a.update(removing(TEA, milk, MapEntry.flag("open")));
+        b.update(adding(TEA, MapEntry.flag("open")));
+        sync(a, b);
+        a.merge(old);
+
+        assertThat(a.view().sets()).isEqualTo(Map.of("items", Set.of("tea")));
+        assertThat(a.view().flags()).containsExactly("open");
+    }
+
+    @Test
+    void aContextLimitsRemovalsButCountersGoAsTheyWereRead() {
+        a.update(adding(MapEntry.element("n", "seen"), MapEntry.counter("n", "", 1)));
+        CausalContext seen = a.siblings().context();
+        a.update(adding(MapEntry.element("n", "later"), MapEntry.counter("n", "", 1)));
+
+        a.update(clearing("n"), a.siblings(), seen);
+
+        assertThat(a.view().sets()).isEqualTo(Map.of("n", Set.of("later")));
+        assertThat(a.view().counters()).isEmpty();
+    }
+
+    @Test
+    void anAssignmentReplacesWhatItHasSeenDespiteASlowClock() {
+        a.update(adding(MapEntry.register("r", "1")));
+        MapReplica c = new MapReplica(3);
+        c.wallMillis -= 5;
+        c.update(adding(MapEntry.register("r", "3")));
+        sync(a, b);
+        b.wallMillis -= 60_000;
+
+        b.update(adding(MapEntry.register("r", "2")));
+        sync(a, b, c);
+
+        assertThat(a.view().registers()).isEqualTo(Map.of("r", "2"));
+    }
+
+    @Test
+    void aCounterHasOneTotalForEachActorAndDoesNotOverflow() {
+        for (int i = 0; i < 3; i++) {
+            a.increment("", Long.MAX_VALUE);
+        }
+
+        assertThat(a.siblings().values()).hasSize(1);
+        assertThat(a.view().counters())
+                .containsEntry(
+                        "n", BigInteger.valueOf(Long.MAX_VALUE).multiply(BigInteger.valueOf(3)));
+    }
+
+    @Test
+    void aMapBeyondItsLimitsCannotGrowButCanChangeAndShrink() {
+        for (MapReplica one : List.of(a, b)) {
+            one.increment("", 1);
+            one.update(
+                    adding(
+                            IntStream.range(1, MapUpdate.MAX_ENTRIES)
+                                    .mapToObj(
+                                            i -> MapEntry.element("s", one.incarnation() + "/" + i))
+                                    .toArray(MapEntry[]::new)));
+        }
+        assertThat(a.update(adding(TEA)))
+                .isEqualTo(new Change.TooManySiblings(MapUpdate.MAX_ENTRIES));
+        sync(a, b);
+
+        a.increment("", 1);
+        assertThat(a.update(new MapUpdate(List.of(), List.of(TEA), List.of(), 10)))
+                .isInstanceOf(Change.Store.class);
+        a.update(clearing("s"));
+
+        assertThat(a.count()).isEqualTo(3);
+        assertThat(a.update(new MapUpdate(List.of(TEA), List.of(), List.of(), 10)))
+                .isEqualTo(new Change.SiblingsTooLarge(10));
+    }
+
+    @Test
+    void mapsAndPlainValuesDoNotReplaceEachOtherUnlessADeleteCameBetween() {
+        MapReplica plain = new MapReplica(3);
+        plain.write(PLAIN, null);
+        a.update(adding(TEA));
+        sync(a, b);
+
+        assertThat(plain.update(adding(TEA))).isEqualTo(Change.WrongType.WRONG_TYPE);
+        assertThat(a.write(PLAIN, a.siblings().context())).isEqualTo(Change.WrongType.WRONG_TYPE);
+
+        a.write(Tombstone.TOMBSTONE, null);
+        assertThat(b.write(PLAIN, a.siblings().context())).isInstanceOf(Change.Store.class);
+    }
+
+    @Test
+    void aDeltaNeverTakesAFoldedTotalFromTheReceiver() {
+        String field = "n".repeat(200);
+        a.update(adding(MapEntry.counter(field, "one", 1)));
+        a.update(adding(MapEntry.counter(field, "two", 2), MapEntry.element("s", "x".repeat(300))));
+        sync(a, b);
+        a.apply(new Fold(Folding.list(a.siblings(), null, Long.MAX_VALUE), 0));
+
+        b.apply(
+                new MergeDelta(
+                        Objects.requireNonNull(SiblingsDelta.of(a.siblings(), _ -> true)), 3));
+
+        assertThat(b.view().counters()).containsEntry(field, BigInteger.valueOf(3));
+    }
+
+    @Test
+    void namesAndElementsAreSortedByCodePoint() {
+        a.update(
+                adding(
+                        MapEntry.flag("\uD83D\uDE00"),
+                        MapEntry.flag("\uFFFD"),
+                        MapEntry.flag("ab"),
+                        MapEntry.flag("a")));
+
+        assertThat(a.view().flags()).containsExactly("a", "ab", "\uFFFD", "\uD83D\uDE00");
+    }
+}
