@@ -59,6 +59,34 @@ class ConsoleKeysTest extends ConsoleFixture {
     }
 
     @Test
+    void aMapIsCreatedAndUpdatedWithoutRounding() throws IOException {
+        put("kv/maps/home", "text/plain", "plain");
+        openKey("maps", "home");
+        browser.sees("One value");
+        assertThat(browser.offers("Update the map")).isFalse();
+        browser.press("Delete");
+        browser.confirm();
+        browser.sees("Deleted");
+
+        browser.type("Field", "visits");
+        browser.type("Operand", "9007199254740993");
+        browser.press("Update the map");
+        browser.sees("Updated. A map.*9007199254740993");
+        browser.choose("Operation", "add");
+        browser.type("Operand", HOSTILE);
+        browser.press("Update the map");
+        browser.sees("onerror");
+        browser.inspect("map");
+
+        assertThat(browser.offers("Write")).isFalse();
+        assertThat(get("kv/maps/home"))
+                .isEqualTo(
+                        "200 {\"counters\":{\"visits\":9007199254740993},\"sets\":{\"visits\":[\""
+                                + HOSTILE
+                                + "\"]}}");
+    }
+
+    @Test
     void theUrlNamesTheKeyAndTheTablesMarkIt() {
         put("kv/linked/a%20b&c=%23%3F", "text/plain", "12345");
         openKey("linked", "a b&c=#?");

@@ -38,7 +38,7 @@ export function mapForm(bucket, key, messages, updated) {
   const name = h("input", { required: true, dir: "auto" });
   const operation = h(
     "select",
-    { onchange: () => (value.disabled = WITHOUT_VALUE.includes(operation.value)) },
+    { oninput: () => (value.disabled = WITHOUT_VALUE.includes(operation.value)) },
     options([...WITH_VALUE, ...WITHOUT_VALUE]),
   );
   const update = action(messages, async () => {

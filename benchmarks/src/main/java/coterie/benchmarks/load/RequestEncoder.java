@@ -3,6 +3,7 @@ package coterie.benchmarks.load;
 import coterie.ring.Key;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Encodes HTTP requests to one endpoint. Everything but the key, context and value is encoded in
@@ -25,20 +26,34 @@ final class RequestEncoder {
     private final byte[] writeStart;
     private final byte[] writeEnd;
     private final PayloadGenerator values;
+    private final byte @Nullable [] update;
 
     RequestEncoder(Endpoint endpoint, String bucket, Quorums quorums, PayloadGenerator values) {
+        this(endpoint, bucket, quorums, values, null);
+    }
+
+    /**
+     * @param update the update of a map that each write sends instead of a value, or null
+     */
+    RequestEncoder(
+            Endpoint endpoint,
+            String bucket,
+            Quorums quorums,
+            PayloadGenerator values,
+            @Nullable String update) {
+        this.update = update == null ? null : ascii(update);
         String space = quorums.isStrong() ? " /v1/strong/" : " /v1/kv/";
         String path = space + bucket + "/";
         String head = " HTTP/1.1\r\nHost: " + endpoint + "\r\n";
         readStart = ascii("GET" + path);
         readEnd = ascii(head + quorums.headers(ClientOperation.Kind.READ) + "\r\n");
-        writeStart = ascii("PUT" + path);
+        writeStart = ascii((update == null ? "PUT" : "POST") + path);
         writeEnd =
                 ascii(
                         head
                                 + quorums.headers(ClientOperation.Kind.WRITE)
                                 + "Content-Type: application/octet-stream\r\nContent-Length: "
-                                + values.length()
+                                + (update == null ? values.length() : update.length())
                                 + "\r\n");
         this.values = values;
     }
@@ -56,6 +71,10 @@ final class RequestEncoder {
                 request.put(writeStart);
                 PayloadGenerator.putKey(operation.key(), request);
                 request.put(writeEnd);
+                if (update != null) {
+                    request.put(LINE_END).put(update);
+                    return;
+                }
                 if (operation.context() != null) {
                     request.put(CONTEXT).put(ascii(operation.context())).put(LINE_END);
                 }

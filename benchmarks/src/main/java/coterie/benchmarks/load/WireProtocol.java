@@ -16,6 +16,12 @@ public interface WireProtocol {
             (endpoint, bucket, quorums, values) ->
                     new HttpClientCodec(new RequestEncoder(endpoint, bucket, quorums, values));
 
+    /** Coterie's, where each write is this update of a map. It must not be longer than a value. */
+    static WireProtocol updating(String json) {
+        return (endpoint, bucket, quorums, values) ->
+                new HttpClientCodec(new RequestEncoder(endpoint, bucket, quorums, values, json));
+    }
+
     /** What is said on a new connection. */
     ClientCodec begin(Endpoint endpoint, String bucket, Quorums quorums, PayloadGenerator values);
 

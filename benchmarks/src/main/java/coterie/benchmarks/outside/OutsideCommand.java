@@ -36,6 +36,7 @@ public final class OutsideCommand extends BenchmarkCommand {
     enum Part {
         warmup,
         writes,
+        maps,
         sizes,
         keys,
         curve,
@@ -86,6 +87,9 @@ public final class OutsideCommand extends BenchmarkCommand {
         }
         if (asks(Part.writes)) {
             sections.add(new WriteCostExperiment(ground).measure());
+        }
+        if (asks(Part.maps)) {
+            sections.add(new MapExperiment(ground).measure());
         }
         if (asks(Part.sizes)) {
             sections.add(new ValueSizeExperiment(ground).measure());

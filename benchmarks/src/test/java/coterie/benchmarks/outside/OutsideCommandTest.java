@@ -45,10 +45,15 @@ class OutsideCommandTest {
                 command.run(
                         "--launcher=" + String.join(",", QuickLauncher.words()),
                         "--tiny",
-                        "--only=warmup,writes");
+                        "--only=warmup,writes,maps");
 
         assertThat(status).as(command.err()).isZero();
-        assertThat(command.out()).contains("| first period | ", "| siblings | ", "| feed | ");
+        assertThat(command.out())
+                .contains(
+                        "| first period | ",
+                        "| siblings | ",
+                        "| feed | ",
+                        "| adds to a set of 10000 | ");
     }
 
     @Test

@@ -250,7 +250,13 @@ final class MapPlot {
             cluster.schedule().time().advance(20 * SECOND_NANOS);
             cluster.servers().forEach(one -> one.node().startRound(_ -> {}));
         }
-        cluster.schedule().time().advance(20 * SECOND_NANOS);
+        // A fold spreads with the next round, and there may be one after any round.
+        for (int round = 0;
+                round < 10 && KEYS.stream().anyMatch(key -> replicas(key).size() > 1);
+                round++) {
+            cluster.servers().forEach(one -> one.node().startRound(_ -> {}));
+            cluster.schedule().time().advance(3 * SECOND_NANOS);
+        }
         List<String> violations = new ArrayList<>();
         expected.forEach((key, map) -> check(key, map, violations));
         // That rule counts all repairs, but waits only for the scenario's own keys to converge.
@@ -260,12 +266,15 @@ final class MapPlot {
         return violations;
     }
 
+    private List<Siblings> replicas(Key key) {
+        return cluster.primaries(key, 3).stream()
+                .map(node -> cluster.machine(node).durably(key).siblings())
+                .distinct()
+                .toList();
+    }
+
     private void check(Key key, Expected map, List<String> violations) {
-        List<Siblings> replicas =
-                cluster.primaries(key, 3).stream()
-                        .map(node -> cluster.machine(node).durably(key).siblings())
-                        .distinct()
-                        .toList();
+        List<Siblings> replicas = replicas(key);
         if (replicas.size() > 1) {
             violations.add("the replicas of " + key + " differ");
         }
