@@ -63,7 +63,7 @@ class ConsoleKeysTest extends ConsoleFixture {
         put("kv/maps/home", "text/plain", "plain");
         openKey("maps", "home");
         browser.sees("One value");
-        assertThat(browser.offers("Update the map")).isFalse();
+        assertThat(browser.control("Update the map").isDisplayed()).isFalse();
         browser.press("Delete");
         browser.confirm();
         browser.sees("Deleted");

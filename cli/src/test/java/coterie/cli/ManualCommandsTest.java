@@ -119,6 +119,11 @@ class ManualCommandsTest {
         follow("docs/data-modelling.md");
     }
 
+    @Test
+    void theMapsPageIsTrue() throws Exception {
+        follow("docs/maps.md");
+    }
+
     @ParameterizedTest
     @CsvSource({"python, python3, example.py", "js, node, example.mjs"})
     void theExamplesInOtherLanguagesRun(String language, String program, String file)
