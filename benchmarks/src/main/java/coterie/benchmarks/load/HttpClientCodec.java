@@ -20,6 +20,11 @@ final class HttpClientCodec implements WireProtocol.ClientCodec {
 
     @Override
     public @Nullable ServerResponse decode(ByteBuffer input) throws MalformedResponse {
+        return decode(parser, input);
+    }
+
+    static @Nullable ServerResponse decode(ResponseParser parser, ByteBuffer input)
+            throws MalformedResponse {
         int end = input.arrayOffset() + input.limit();
         if (parser.feed(input.array(), input.arrayOffset(), end) < end) {
             throw new MalformedResponse("bytes that no request asked for");

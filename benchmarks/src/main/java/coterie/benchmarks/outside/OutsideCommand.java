@@ -37,6 +37,7 @@ public final class OutsideCommand extends BenchmarkCommand {
         warmup,
         writes,
         maps,
+        batches,
         sizes,
         keys,
         curve,
@@ -90,6 +91,9 @@ public final class OutsideCommand extends BenchmarkCommand {
         }
         if (asks(Part.maps)) {
             sections.add(new MapExperiment(ground).measure());
+        }
+        if (asks(Part.batches)) {
+            sections.add(new BatchExperiment(ground).measure());
         }
         if (asks(Part.sizes)) {
             sections.add(new ValueSizeExperiment(ground).measure());

@@ -66,7 +66,9 @@ final class StoreComparison {
     /** Coterie and the other stores. */
     List<ExperimentResult> beside() throws IOException, InterruptedException {
         ExperimentResult writes = compared("writes", "Only writes", under(Mix.W, stores));
-        ExperimentResult mixed = compared("mixed", "50% reads", stores);
+        List<Testbed.Case> withDefaults = new ArrayList<>(stores);
+        withDefaults.add(1, siblings.with(ground.closed("Coterie, default settings", Mix.A, 2, 2)));
+        ExperimentResult mixed = compared("mixed", "50% reads", withDefaults);
         ExperimentResult reads = compared("reads", "Only reads", under(Mix.C, stores));
         List<ExperimentResult> sections = new ArrayList<>(List.of(mixed, writes, reads));
         sections.addAll(strongKeys());

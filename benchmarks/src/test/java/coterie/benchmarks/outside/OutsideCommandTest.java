@@ -45,7 +45,7 @@ class OutsideCommandTest {
                 command.run(
                         "--launcher=" + String.join(",", QuickLauncher.words()),
                         "--tiny",
-                        "--only=warmup,writes,maps");
+                        "--only=warmup,writes,maps,batches");
 
         assertThat(status).as(command.err()).isZero();
         assertThat(command.out())
@@ -53,6 +53,7 @@ class OutsideCommandTest {
                         "| first period | ",
                         "| siblings | ",
                         "| feed | ",
+                        "| batches of reads | ",
                         "| adds to a set of 10000 | ");
     }
 

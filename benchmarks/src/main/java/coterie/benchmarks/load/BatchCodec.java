@@ -1,0 +1,76 @@
+package coterie.benchmarks.load;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.util.Base64;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Sends each operation as a batch for consecutive keys. The results within a batch are not parsed.
+ */
+public final class BatchCodec implements WireProtocol.ClientCodec {
+
+    /** Room for a line without its value. */
+    private static final int LINE_BYTES = 128;
+
+    private final String head;
+    private final String bucket;
+    private final int keys;
+    private final byte[] putEnd;
+    private final ResponseParser parser = new ResponseParser();
+    private final ByteBuffer body;
+
+    private BatchCodec(Endpoint endpoint, String bucket, int keys, int valueBytes) {
+        byte[] value = new byte[valueBytes];
+        new SplittableRandom(keys).nextBytes(value);
+        this.head =
+                "POST /v1/batch HTTP/1.1\r\nHost: "
+                        + endpoint
+                        + "\r\nContent-Type: application/x-ndjson\r\nContent-Length: ";
+        this.bucket = bucket;
+        this.keys = keys;
+        this.putEnd =
+                ("\",\"base64\":\"" + Base64.getEncoder().encodeToString(value) + "\"}\n")
+                        .getBytes(UTF_8);
+        this.body = ByteBuffer.allocate(requestBytes(keys, valueBytes));
+    }
+
+    /** Batches of so many keys, with the bucket's quorums. */
+    public static WireProtocol protocol(int keys, int valueBytes) {
+        return (endpoint, bucket, _, _) -> new BatchCodec(endpoint, bucket, keys, valueBytes);
+    }
+
+    /** The value size with which a load has room for such a batch. */
+    public static int requestBytes(int keys, int valueBytes) {
+        return keys * (LINE_BYTES + valueBytes * 4 / 3);
+    }
+
+    @Override
+    public void encode(ClientOperation operation, ByteBuffer request) {
+        boolean isRead = operation.kind() == ClientOperation.Kind.READ;
+        byte[] start =
+                "{\"op\":\"%s\",\"bucket\":\"%s\",\"key\":\""
+                        .formatted(isRead ? "get" : "put", bucket)
+                        .getBytes(UTF_8);
+        byte[] end = isRead ? "\"}\n".getBytes(UTF_8) : putEnd;
+        body.clear();
+        for (int i = 0; i < keys; i++) {
+            PayloadGenerator.putKey(operation.key() * keys + i, body.put(start));
+            body.put(end);
+        }
+        parser.reset();
+        request.put((head + body.position() + "\r\n\r\n").getBytes(UTF_8)).put(body.flip());
+    }
+
+    @Override
+    public @Nullable ServerResponse decode(ByteBuffer input) throws MalformedResponse {
+        return HttpClientCodec.decode(parser, input);
+    }
+
+    @Override
+    public boolean isOver() {
+        return parser.closes();
+    }
+}
