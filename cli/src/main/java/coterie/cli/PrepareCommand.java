@@ -10,7 +10,8 @@ import picocli.CommandLine.Option;
         name = "prepare",
         description = {
             "Creates AOT caches, with which commands and nodes start faster.",
-            "It runs a temporary cluster on 127.0.0.1 for about 20 seconds. The caches are stored beside the jars and fit only the current JDK, so repeat it after a JDK upgrade."
+            "It runs a temporary cluster on 127.0.0.1 for about 20 seconds. The caches are stored"
+                    + " beside the jars and fit only the current JDK, so repeat it after a JDK upgrade."
         },
         footer = "coterie prepare",
         mixinStandardHelpOptions = true)
@@ -18,7 +19,11 @@ final class PrepareCommand implements Subcommand {
 
     private static final int ROUNDS = 100;
 
-    @Option(names = "--train", arity = "1..*", hidden = true)
+    @Option(
+            names = "--train",
+            arity = "1..*",
+            hidden = true,
+            description = "the nodes of the temporary cluster")
     private List<String> urls = List.of();
 
     @Override

@@ -74,7 +74,9 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
                         .count();
         if (owners > 1 && cluster.partitions() < MIN_PARTITIONS_PER_MEMBER * owners) {
             System.err.println(
-                    ("warning: %s partitions are too few for %s members to share the load evenly; %s are needed. To get more, use export-all and import-all to move to a new cluster.")
+                    ("warning: %s partitions are too few for %s members to share the load evenly;"
+                                    + " %s are needed. To get more, use export-all and import-all to"
+                                    + " move to a new cluster.")
                             .formatted(
                                     cluster.partitions(),
                                     owners,

@@ -111,7 +111,8 @@ class LauncherTest {
         Map<String, String> environment = new HashMap<>(thisBuild(""));
         environment.put(
                 variable,
-                "-XX:MaxRAM=8g -XX:MaxRAMPercentage=25 -XX:+UseG1GC -XX:FreqInlineSize=99 -XX:+EliminateAllocations -XX:+PrintFlagsFinal");
+                "-XX:MaxRAM=8g -XX:MaxRAMPercentage=25 -XX:+UseG1GC -XX:FreqInlineSize=99"
+                        + " -XX:+EliminateAllocations -XX:+PrintFlagsFinal");
 
         Ended ended = shell(SCRIPT, environment, "exec \"$0\" serve --help");
 
@@ -120,6 +121,12 @@ class LauncherTest {
                 .containsPattern(" UseG1GC += true")
                 .containsPattern(" FreqInlineSize += 99 ")
                 .containsPattern(" EliminateAllocations += true");
+    }
+
+    @Test
+    void anInitialHeapAboveTheLaunchersMaximumStillStarts() throws Exception {
+        assertThat(shell(SCRIPT, thisBuild("-Xms300m"), "exec \"$0\" version").printed())
+                .startsWith("coterie ");
     }
 
     /** A cluster of one for those commands that need some. */

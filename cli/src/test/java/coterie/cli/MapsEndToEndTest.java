@@ -39,7 +39,8 @@ import org.junit.jupiter.params.provider.MethodSource;
 class MapsEndToEndTest {
 
     private static final String HOME =
-            "{\"counters\":{\"visits\":1},\"sets\":{\"tags\":[\"new\"]},\"registers\":{\"title\":\"Home\"},\"flags\":[\"public\"]}";
+            "{\"counters\":{\"visits\":1},\"sets\":{\"tags\":[\"new\"]},"
+                    + "\"registers\":{\"title\":\"Home\"},\"flags\":[\"public\"]}";
 
     private Path directory;
     private ClusterHere cluster;
@@ -90,7 +91,8 @@ class MapsEndToEndTest {
         ApiClient.ApiResponse created =
                 post(
                         "pages/home",
-                        "{\"increment\":{\"visits\":1},\"add\":{\"tags\":[\"new\"]},\"assign\":{\"title\":\"Home\"},\"enable\":[\"public\"]}");
+                        "{\"increment\":{\"visits\":1},\"add\":{\"tags\":[\"new\"]},"
+                                + "\"assign\":{\"title\":\"Home\"},\"enable\":[\"public\"]}");
         assertThat(created.status()).isEqualTo(204);
         assertThat(created.context()).isNull();
         assertThat(get("pages/home")).isEqualTo("200 " + HOME);
@@ -98,7 +100,8 @@ class MapsEndToEndTest {
 
         post(
                         "pages/home",
-                        "{\"assign\":{\"title\":{ \"a\":\n[1.10, 1e400] }},\"clear\":[\"title\",\"visits\"],\"disable\":[\"public\",\"absent\"]}")
+                        "{\"assign\":{\"title\":{ \"a\":\n[1.10, 1e400] }},"
+                                + "\"clear\":[\"title\",\"visits\"],\"disable\":[\"public\",\"absent\"]}")
                 .successful();
         assertThat(get("pages/home"))
                 .isEqualTo(

@@ -39,7 +39,7 @@ public final class BlockingMapBucket {
 
     /** See {@link BlockingBucket#keys}. */
     public Stream<String> keys(String prefix) {
-        return KeyPage.stream(after -> maps.keys(prefix, after));
+        return KeyPage.stream(after -> await(maps.keys(prefix, after)));
     }
 
     /** See {@link MapBucket#changes}. */

@@ -70,7 +70,7 @@ public final class BlockingStrongBucket<T> {
 
     /** The keys with this prefix, in byte order. Pages are fetched as the stream is consumed. */
     public Stream<String> keys(String prefix) {
-        return KeyPage.stream(after -> bucket.keys(prefix, after));
+        return KeyPage.stream(after -> await(bucket.keys(prefix, after)));
     }
 
     /** See {@link StrongBucket#key}. */

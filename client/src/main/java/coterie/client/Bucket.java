@@ -147,7 +147,7 @@ public final class Bucket<T> {
      * page, or from the start if that is null.
      */
     public CompletableFuture<KeyPage> keys(String prefix, @Nullable String after) {
-        return KeyPage.read(client.forListing(), path, prefix, after);
+        return KeyPage.read(client.forListing()::send, path, prefix, after);
     }
 
     /**
@@ -157,12 +157,12 @@ public final class Bucket<T> {
      * @return the number of deleted keys
      */
     public CompletableFuture<Long> deleteByPrefix(String prefix) {
-        return PrefixDelete.byPrefix(client, path, prefix);
+        return PrefixDelete.byPrefix(client::send, client.attempts(), path, prefix);
     }
 
     /** Like {@link #deleteByPrefix}, for every key. */
     public CompletableFuture<Long> deleteAll() {
-        return PrefixDelete.all(client, path);
+        return PrefixDelete.all(client::send, client.attempts(), path);
     }
 
     /**

@@ -26,7 +26,7 @@ public record KeyPage(List<String> keys, @Nullable String next) {
     /**
      * @param pages reads the page after a key, or the first for null
      */
-    static Stream<String> stream(Function<@Nullable String, CompletableFuture<KeyPage>> pages) {
+    static Stream<String> stream(Function<@Nullable String, KeyPage> pages) {
         Iterator<String> keys =
                 new Iterator<>() {
                     private Iterator<String> page = Collections.emptyIterator();
@@ -36,7 +36,7 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                     @Override
                     public boolean hasNext() {
                         while (!page.hasNext() && !isLast) {
-                            KeyPage read = BlockingCoterie.await(pages.apply(after));
+                            KeyPage read = pages.apply(after);
                             page = read.keys().iterator();
                             after = read.next();
                             isLast = after == null;
@@ -55,12 +55,15 @@ public record KeyPage(List<String> keys, @Nullable String next) {
     }
 
     static CompletableFuture<KeyPage> read(
-            Coterie client, String path, String prefix, @Nullable String after) {
+            Function<Request, CompletableFuture<Response>> send,
+            String path,
+            String prefix,
+            @Nullable String after) {
         String query =
                 "?prefix="
                         + Request.escape(DocumentCodec.key(prefix))
                         + (after == null ? "" : "&after=" + Request.escape(after));
-        return client.send(Request.of("GET", path + query))
+        return send.apply(Request.of("GET", path + query))
                 .thenApply(response -> {
                     JsonNode page = response.successful().json();
                     List<String> keys = new ArrayList<>();

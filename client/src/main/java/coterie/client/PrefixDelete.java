@@ -3,6 +3,7 @@ package coterie.client;
 import com.fasterxml.jackson.databind.JsonNode;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,27 +15,37 @@ final class PrefixDelete {
     /** What a node's {@code Retry-After} says. */
     private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
 
-    private final Coterie client;
+    private final Function<Request, CompletableFuture<Response>> send;
+    private final int attempts;
     private final String target;
     private final CompletableFuture<Long> result = new CompletableFuture<>();
     private long deleted;
 
-    private PrefixDelete(Coterie client, String target) {
-        this.client = client;
+    private PrefixDelete(
+            Function<Request, CompletableFuture<Response>> send, int attempts, String target) {
+        this.send = send;
+        this.attempts = attempts;
         this.target = target;
     }
 
-    static CompletableFuture<Long> all(Coterie client, String path) {
-        return new PrefixDelete(client, path + "?all=true").start();
+    static CompletableFuture<Long> all(
+            Function<Request, CompletableFuture<Response>> send, int attempts, String path) {
+        return new PrefixDelete(send, attempts, path + "?all=true").start();
     }
 
-    static CompletableFuture<Long> byPrefix(Coterie client, String path, String prefix) {
+    static CompletableFuture<Long> byPrefix(
+            Function<Request, CompletableFuture<Response>> send,
+            int attempts,
+            String path,
+            String prefix) {
         if (prefix.isEmpty()) {
             throw new IllegalArgumentException(
                     "the prefix is empty; deleteAll() deletes every key");
         }
         return new PrefixDelete(
-                        client, path + "?prefix=" + Request.escape(DocumentCodec.key(prefix)))
+                        send,
+                        attempts,
+                        path + "?prefix=" + Request.escape(DocumentCodec.key(prefix)))
                 .start();
     }
 
@@ -54,7 +65,7 @@ final class PrefixDelete {
                         "DELETE",
                         target + (after == null ? "" : "&after=" + Request.escape(after)));
         var unused =
-                client.send(request)
+                send.apply(request)
                         .thenAccept(response -> received(response, after, failures))
                         .exceptionally(failure -> {
                             result.completeExceptionally(failure);
@@ -71,7 +82,7 @@ final class PrefixDelete {
         }
         if (CoterieException.isTransient(response.status())
                 && page.has("deleted")
-                && failures < client.attempts()) {
+                && failures < attempts) {
             var unused = Threads.after(RETRY_PAUSE, () -> deletePage(after, failures));
             return;
         }

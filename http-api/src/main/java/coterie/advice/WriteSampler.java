@@ -12,6 +12,7 @@ import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Content;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -121,6 +122,7 @@ public final class WriteSampler implements KeyValueStore {
         if (isFollowing.get()
                 || taken >= 2 * SAMPLES_PER_SECOND
                 || !(request.value() instanceof Content content)
+                || MapUpdate.isUpdate(content)
                 || content.bytes().length > MAX_VALUE_BYTES) {
             return List.of();
         }

@@ -196,12 +196,5 @@ export function editor(bucket, key, first, changed) {
 
   draw(first, "");
   resetForm();
-  return card(
-    title,
-    state,
-    values,
-    h("form", { onsubmit: submit }, plainFields, buttons),
-    updates,
-    messages,
-  );
+  return card(title, state, values, h("form", { onsubmit: submit }, plainFields, buttons), updates, messages);
 }

@@ -36,11 +36,8 @@ function bodyOf(operation, name, value) {
 export function mapForm(bucket, key, messages, updated) {
   const value = h("input", { dir: "auto" });
   const name = h("input", { required: true, dir: "auto" });
-  const operation = h(
-    "select",
-    { oninput: () => (value.disabled = WITHOUT_VALUE.includes(operation.value)) },
-    options([...WITH_VALUE, ...WITHOUT_VALUE]),
-  );
+  const operation = h("select", {}, options([...WITH_VALUE, ...WITHOUT_VALUE]));
+  operation.oninput = () => (value.disabled = WITHOUT_VALUE.includes(operation.value));
   const update = action(messages, async () => {
     await call(pathOf(bucket, key), {
       method: "POST",

@@ -78,7 +78,7 @@ public record CoordinatedWrite(
     @Override
     public Change apply(RecordLookup held, DotSource dots) {
         Siblings before = held.siblings().withoutExpired(clusterMillis);
-        if (value instanceof Content && before.hasEntries() && !mayFollowDelete(before)) {
+        if (value instanceof Content && before.hasEntries()) {
             return Change.WrongType.WRONG_TYPE;
         }
         CausalContext covered = coveredOf(before);
@@ -99,13 +99,6 @@ public record CoordinatedWrite(
                         : copies;
         return new Change.Store(
                 new StoredRecord(after, most, dot.actor(), held.verified()), answer);
-    }
-
-    /** Whether the client has seen all of a map, and a later write that this replica has missed. */
-    private boolean mayFollowDelete(Siblings map) {
-        CausalContext covered = coveredOf(map);
-        return !map.context().covers(covered)
-                && map.values().stream().allMatch(one -> covered.covers(one.dot()));
     }
 
     private CausalContext coveredOf(Siblings before) {

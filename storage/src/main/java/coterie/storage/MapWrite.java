@@ -172,7 +172,7 @@ public record MapWrite(
 
     @Override
     public long sizeBytes() {
-        long bytes = read.sizeBytes();
+        long bytes = read.heapBytes();
         for (MapEntry entry : update.added()) {
             bytes += entry.field().length() + entry.text().length();
         }

@@ -45,7 +45,7 @@ public record Merge(SharedRecord record, boolean complete) implements Update {
 
     @Override
     public long sizeBytes() {
-        return record.siblings().sizeBytes();
+        return record.siblings().heapBytes();
     }
 
     @Override

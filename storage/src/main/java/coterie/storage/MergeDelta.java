@@ -19,7 +19,7 @@ public record MergeDelta(SiblingsDelta delta, int copies) implements Update {
 
     @Override
     public long sizeBytes() {
-        return delta.outline().sizeBytes();
+        return delta.outline().heapBytes();
     }
 
     @Override

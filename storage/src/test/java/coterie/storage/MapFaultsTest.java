@@ -184,10 +184,10 @@ class MapFaultsTest {
             for (int i = 0; i < 40; i++) {
                 leaveTotal(List.of(a, b, c).get(i % 3), 1);
             }
-            assertThat(Folding.isDue(a.siblings())).isTrue();
+            assertThat(Folding.isDue(a.siblings(), 3)).isTrue();
             fold(LATER_MILLIS);
             expect(40);
-            assertThat(Folding.isDue(a.siblings())).isFalse();
+            assertThat(Folding.isDue(a.siblings(), 3)).isFalse();
         }
 
         void aRetryFollowsAFold() {

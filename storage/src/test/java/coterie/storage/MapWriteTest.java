@@ -14,7 +14,6 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
-import coterie.storage.version.Tombstone;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.HashSet;
@@ -163,7 +162,7 @@ class MapWriteTest {
     }
 
     @Test
-    void mapsAndPlainValuesDoNotReplaceEachOtherUnlessADeleteCameBetween() {
+    void mapsAndPlainValuesDoNotReplaceEachOther() {
         MapReplica plain = new MapReplica(3);
         plain.write(PLAIN, null);
         a.update(adding(TEA));
@@ -172,8 +171,8 @@ class MapWriteTest {
         assertThat(plain.update(adding(TEA))).isEqualTo(Change.WrongType.WRONG_TYPE);
         assertThat(a.write(PLAIN, a.siblings().context())).isEqualTo(Change.WrongType.WRONG_TYPE);
 
-        a.write(Tombstone.TOMBSTONE, null);
-        assertThat(b.write(PLAIN, a.siblings().context())).isInstanceOf(Change.Store.class);
+        a.increment("", 1);
+        assertThat(b.write(PLAIN, a.siblings().context())).isEqualTo(Change.WrongType.WRONG_TYPE);
     }
 
     @Test
@@ -189,6 +188,20 @@ class MapWriteTest {
                         Objects.requireNonNull(SiblingsDelta.of(a.siblings(), _ -> true)), 3));
 
         assertThat(b.view().counters()).containsEntry(field, BigInteger.valueOf(3));
+    }
+
+    @Test
+    void manyCountersAreDueForFoldingLongBeforeTheMapIsFull() {
+        MapUpdate all =
+                adding(
+                        IntStream.range(0, 1_000)
+                                .mapToObj(i -> MapEntry.counter("n" + i, "", 1))
+                                .toArray(MapEntry[]::new));
+        for (int actors = 1; actors <= 5; actors++) {
+            a.renew();
+            a.update(all);
+            assertThat(Folding.isDue(a.siblings(), 3)).isEqualTo(actors == 5);
+        }
     }
 
     @Test

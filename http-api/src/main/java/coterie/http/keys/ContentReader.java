@@ -53,6 +53,11 @@ public final class ContentReader {
         if (type == null || type.isEmpty()) {
             return DEFAULT_CONTENT_TYPE;
         }
+        // Such types mark the entries of maps, and HTTP/2 can carry them.
+        if (type.charAt(0) == 0) {
+            throw RequestRejectedException.badRequest(
+                    "Content-Type must not begin with a NUL character");
+        }
         if (type.length() > MAX_CONTENT_TYPE_LENGTH) {
             throw RequestRejectedException.badRequest(
                     "Content-Type has "

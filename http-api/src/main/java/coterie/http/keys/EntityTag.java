@@ -2,9 +2,11 @@ package coterie.http.keys;
 
 import coterie.ring.Key;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
 import coterie.storage.version.Dot;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
+import java.util.Arrays;
 import java.util.List;
 
 /**
@@ -35,6 +37,11 @@ final class EntityTag {
         tag.add(values.size());
         for (int i = 0; i < values.size(); i++) {
             tag.add(values.get(i).dot());
+            // A fold that meets a concurrent delete changes a map without a new dot.
+            if (values.get(i).value() instanceof Content content
+                    && content.contentType().equals(MapDocument.CONTENT_TYPE)) {
+                tag.add(Arrays.hashCode(content.bytes()));
+            }
         }
         return tag.text();
     }

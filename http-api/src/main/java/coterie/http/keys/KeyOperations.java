@@ -17,6 +17,7 @@ import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
+import coterie.storage.Change;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.Tombstone;
@@ -93,6 +94,11 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
      */
     Value update(Key key, byte[] json, @Nullable String requestId, int maxBytes) {
         MapUpdate update = MapUpdateBody.parse(json, requestId, maxBytes);
+        if (update.added().size() > MapUpdate.MAX_ENTRIES) {
+            throw new RequestRejectedException(
+                    FailureMapper.problem(
+                            key, new Change.TooManySiblings(MapUpdate.MAX_ENTRIES), true));
+        }
         Expiry.requireUpgrade(cluster, "the update of a map");
         BucketProperties bucket = cluster.agreed().bucket(key.bucket());
         if (bucket.ttlMillis() != 0

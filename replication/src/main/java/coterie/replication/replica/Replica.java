@@ -50,6 +50,7 @@ public final class Replica {
     }
 
     public void read(NodeId from, PeerRequest.Read request) {
+        shard.budget().servedPeer();
         read(request, reply -> shard.reply(from, reply));
     }
 

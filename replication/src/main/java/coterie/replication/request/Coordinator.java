@@ -31,8 +31,6 @@ import coterie.ring.Target;
 import coterie.storage.HybridClock;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
-import coterie.storage.version.Siblings;
-import coterie.storage.version.Value;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -127,7 +125,7 @@ public final class Coordinator {
         }
     }
 
-    private void read(GetRequest request, QuorumSpec terms, Consumer<ReadOutcome> listener) {
+    void read(GetRequest request, QuorumSpec terms, Consumer<ReadOutcome> listener) {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         Consumer<ReadOutcome> once =
                 outcome -> {
@@ -241,70 +239,21 @@ public final class Coordinator {
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
         MapUpdate update = MapUpdate.of(request.value());
-        if (update == null) {
-            new WriteOperation(this, request, self, terms, mayForward, listener).start();
-        } else if (update.hasRequestId() && shard.clusterClock().requireMillis() == Value.NO_TIME) {
-            listener.accept(Failure.NotReady.NO_CLUSTER_TIME);
-        } else if (update.hasRemovals()
-                || request.seen() != null
-                || terms.kind() == Quorum.Kind.SESSION) {
-            readAndUpdate(request, update, terms, mayForward, listener);
+        if (update != null) {
+            new MapRequest(this, request, terms, mayForward, listener).update(update);
+        } else if (request.seen() != null && self.isPrimary()) {
+            new WriteOperation(
+                            this,
+                            request,
+                            self,
+                            terms,
+                            mayForward,
+                            new MapRequest(this, request, terms, mayForward, listener)
+                                    .unlessDeleted())
+                    .start();
         } else {
-            new WriteOperation(this, request, self, terms, mayForward, listener)
-                    .start(update, Siblings.NONE);
+            new WriteOperation(this, request, self, terms, mayForward, listener).start();
         }
-    }
-
-    /**
-     * A removal applies to what a read finds. With a context or in a session, an update also
-     * follows the client's earlier writes, which this replica may have missed.
-     */
-    private void readAndUpdate(
-            PutRequest request,
-            MapUpdate update,
-            QuorumSpec terms,
-            boolean mayForward,
-            Consumer<WriteOutcome> listener) {
-        Key key = request.key();
-        BucketProperties bucket = shard.rings().bucket(key.bucket());
-        ReplicaCount r =
-                terms.kind() == Quorum.Kind.SESSION ? ReplicaCount.Word.QUORUM : bucket.r();
-        QuorumSpec reads =
-                new QuorumSpec(
-                        terms.n(),
-                        r.of(terms.n()) > terms.n() ? ReplicaCount.Word.ALL : r,
-                        terms.kind(),
-                        terms.earlierN());
-        long deadline = shard.environment().nanos() + request.timeoutNanos();
-        read(
-                new GetRequest(
-                        key,
-                        request.seen(),
-                        null,
-                        null,
-                        terms.kind(),
-                        request.timeoutNanos(),
-                        request.trace()),
-                reads,
-                outcome -> {
-                    PutRequest rest =
-                            request.within(Math.max(0, deadline - shard.environment().nanos()));
-                    switch (outcome) {
-                        case Failure failure -> listener.accept(failure);
-                        case ReadOutcome.Read found when isReplica(key, terms.n()) ->
-                                new WriteOperation(
-                                                this,
-                                                rest,
-                                                Target.primary(shard.self()),
-                                                terms,
-                                                mayForward,
-                                                listener)
-                                        .start(update, found.siblings());
-                        case ReadOutcome.Read _ when mayForward -> forward(rest, terms, listener);
-                        case ReadOutcome.Read _ ->
-                                listener.accept(new Failure.NotReady("the ring has changed"));
-                    }
-                });
     }
 
     private boolean isOther(NodeId node) {
@@ -324,20 +273,41 @@ public final class Coordinator {
 
     /**
      * Forwards a write for which the local writer is late, keeping this shard's write times in
-     * order.
+     * order. If the other replica does nothing, the write waits here after all.
      */
-    void forwardLate(PutRequest request, QuorumSpec terms, Consumer<WriteOutcome> listener) {
+    void forwardLate(
+            PutRequest request, QuorumSpec terms, NodeId replica, Consumer<WriteOutcome> listener) {
         long least = clock.leastFor(shard.environment().wallMillis(), request.latestMillis());
-        forward(
-                request.after(least),
-                terms,
+        long deadline = shard.environment().nanos() + request.timeoutNanos();
+        PreferenceList list = shard.rings().replicas(request.key(), terms.n());
+        Consumer<WriteOutcome> ended =
                 outcome -> {
+                    long left = deadline - shard.environment().nanos();
                     if (outcome instanceof WriteOutcome.Written(_, _, Long millis)
                             && millis != null) {
                         clock.issued(millis);
                     }
-                    listener.accept(outcome);
-                });
+                    if (didNothing(outcome) && left > 0 && isReplica(request.key(), terms.n())) {
+                        write(
+                                request.within(left),
+                                Target.primary(shard.self()),
+                                terms,
+                                false,
+                                listener);
+                    } else {
+                        listener.accept(outcome);
+                    }
+                };
+        new ForwardOperation(this, request.after(least), terms, list, List.of(replica), ended)
+                .start();
+    }
+
+    private static boolean didNothing(WriteOutcome outcome) {
+        return outcome instanceof Failure.StorageFull
+                || outcome instanceof Failure.Overloaded
+                || outcome instanceof Failure.NoLease
+                || (outcome instanceof Failure.QuorumNotMet missed
+                        && missed.outcome() == Failure.Outcome.NOTHING_DONE);
     }
 
     /**
@@ -431,7 +401,7 @@ public final class Coordinator {
         }
     }
 
-    private boolean isReplica(Key key, int n) {
+    boolean isReplica(Key key, int n) {
         return shard.rings().writeLists(key, n).stream()
                 .anyMatch(list -> list.isPrimary(shard.self()));
     }

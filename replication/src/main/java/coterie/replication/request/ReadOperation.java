@@ -221,7 +221,7 @@ final class ReadOperation extends Operation<ReadOutcome>
             return;
         }
         boolean isFirst = stage == Stage.GATHERING && replies.isEmpty();
-        if (isFirst && !mayHold(held.record().siblings().sizeBytes())) {
+        if (isFirst && !mayHold(held.record().siblings().heapBytes())) {
             shard().happened(Event.REQUEST_SHED);
             end(); // so that it waits for no other reply
             answer(Failure.Overloaded.OVERLOADED);
@@ -229,7 +229,7 @@ final class ReadOperation extends Operation<ReadOutcome>
         }
         try {
             replies.add(round.targetOf(from), held);
-            hold(replies.merged().sizeBytes());
+            hold(replies.merged().heapBytes());
         } catch (DivergedException _) {
             shard().happened(Event.REPLICAS_DIVERGED);
             failed(from, ReplicaState.FAILED);

@@ -59,6 +59,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private boolean isLast;
     private boolean answered;
     private Environment.@Nullable Timer lateWriter;
+    private @Nullable NodeId substitute;
     private long sentNanos;
     private boolean hasPeerStored;
     private volatile boolean isWithdrawn;
@@ -93,7 +94,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     /** Starts the update of a map, on a primary. */
     void start(MapUpdate update, Siblings read) {
         begin();
-        hold(read.sizeBytes());
+        hold(read.heapBytes());
         store(
                 new MapWrite(
                         update,
@@ -200,10 +201,16 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      * to.
      */
     private void withdraw() {
-        boolean hasAlternative =
-                round.primaries().stream()
-                        .anyMatch(node -> !node.equals(self.node()) && shard().isInReach(node));
-        if (record == null && hasAlternative && hinted.isEmpty()) {
+        substitute =
+                coordinator
+                        .peerWriteTime()
+                        .latestToStore(
+                                round.primaries().stream()
+                                        .filter(node ->
+                                                !node.equals(self.node())
+                                                        && shard().isInReach(node))
+                                        .toList());
+        if (record == null && substitute != null && hinted.isEmpty()) {
             isWithdrawn = true;
             shard().engine().dropUnwanted(key());
         }
@@ -251,7 +258,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         boolean isOfMap = MapUpdate.isUpdate(request.value());
         answer = isOfMap ? CausalContext.EMPTY : store.answer();
         record = store.record();
-        hold(record.siblings().sizeBytes());
+        hold(record.siblings().heapBytes());
         shard().budget().clientWrote(record.siblings().sizeBytes());
         if (shard().rings().agreed().isUpgraded()) {
             delta =
@@ -346,9 +353,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void unwanted() {
-        if (isWithdrawn && remainingNanos() > 0) {
+        if (isWithdrawn && substitute != null && remainingNanos() > 0) {
             end();
-            coordinator.forwardLate(request.within(remainingNanos()), terms, listener());
+            coordinator.forwardLate(
+                    request.within(remainingNanos()), terms, substitute, listener());
         } else if (remainingNanos() > 0) {
             shard().happened(Event.REQUEST_SHED);
             reject(Failure.Overloaded.OVERLOADED);
@@ -374,9 +382,13 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     @Override
     protected void heard(NodeId node, ReplicaState state) {
         tracer().heard(node, state);
-        if (state == ReplicaState.OK && !hasPeerStored && !node.equals(self.node())) {
-            hasPeerStored = true;
-            coordinator.peerWriteTime().add(shard().environment().nanos() - sentNanos);
+        if (state == ReplicaState.OK && !node.equals(self.node())) {
+            long nowNanos = shard().environment().nanos();
+            coordinator.peerWriteTime().stored(node, nowNanos);
+            if (!hasPeerStored) {
+                hasPeerStored = true;
+                coordinator.peerWriteTime().add(nowNanos - sentNanos);
+            }
         }
         NodeId primary = round.targetOf(node).place();
         round = round.with(node, state);

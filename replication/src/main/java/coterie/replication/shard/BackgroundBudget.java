@@ -35,6 +35,11 @@ public final class BackgroundBudget {
     /** Above this rate the budget of a shard never rises. */
     static final long CEILING_BYTES_PER_SECOND = 4L << 30;
 
+    /**
+     * The ceiling of a shard that serves only other nodes, and so cannot see the clients' latency.
+     */
+    static final long REPLICA_CEILING_BYTES_PER_SECOND = 128L << 20;
+
     /** How many times as fast as the clients' writes a backlog is worked off, at least. */
     static final double LEAD = 1.5;
 
@@ -67,6 +72,7 @@ public final class BackgroundBudget {
 
     // Counted since the last adjustment.
     private int requests;
+    private boolean hasServedPeer;
     private long clientWriteBytes;
     private long spentBytes;
     private boolean hasWaited;
@@ -100,6 +106,11 @@ public final class BackgroundBudget {
     /** This shard stores a client's write of so many bytes, as its coordinator or as a replica. */
     public void clientWrote(long bytes) {
         clientWriteBytes += bytes + WRITE_BYTES;
+    }
+
+    /** This shard serves another node's read, or its request for a strong key. */
+    public void servedPeer() {
+        hasServedPeer = true;
     }
 
     /** The cost of sending or storing a page of records, which is part of a backlog. */
@@ -193,13 +204,14 @@ public final class BackgroundBudget {
         }
         requests = 0;
         clientWriteBytes = 0;
+        hasServedPeer = false;
         spentBytes = 0;
         hasWaited = false;
         hasBacklog = false;
     }
 
     private double nextRate(double seconds) {
-        if (requests == 0 && clientWriteBytes == 0) {
+        if (requests == 0 && clientWriteBytes == 0 && !hasServedPeer) {
             return CEILING_BYTES_PER_SECOND;
         }
         double usual = USUAL_FLOORS * floor;
@@ -209,6 +221,7 @@ public final class BackgroundBudget {
         double wanted =
                 latency.hasRisen(spent <= usual) ? tested / 2 : Math.max(usual, tested * GROWTH);
         double least = hasBacklog ? Math.max(usual, LEAD * clientWriteBytes / seconds) : floor;
-        return Math.max(least, wanted);
+        return Math.max(
+                least, requests == 0 ? Math.min(wanted, REPLICA_CEILING_BYTES_PER_SECOND) : wanted);
     }
 }

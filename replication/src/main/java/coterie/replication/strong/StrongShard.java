@@ -175,7 +175,10 @@ public final class StrongShard {
     public void serve(NodeId from, RegisterRequest<?> request) {
         Consumer<PeerReply> answer = reply -> shard.reply(from, reply);
         switch (request) {
-            case RegisterRequest.Ask ask -> replica.answer(ask, answer);
+            case RegisterRequest.Ask ask -> {
+                shard.budget().servedPeer();
+                replica.answer(ask, answer);
+            }
             case RegisterRequest.Propose propose -> coordinator.handedOver(from, propose, answer);
             case RegisterRequest.ListRegisters list -> listing.answer(list, answer);
             case RegisterRequest.Fetch fetch -> source.fetch(fetch, answer);

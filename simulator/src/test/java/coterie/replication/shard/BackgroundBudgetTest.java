@@ -30,6 +30,18 @@ class BackgroundBudgetTest {
     }
 
     @Test
+    void aShardThatServesOnlyItsPeersStaysBelowALowerCeiling() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
+        while (clock.nanos() < 60 * SECOND) {
+            budget.servedPeer();
+            time.advance(budget.spend(1 << 20));
+        }
+
+        assertThat(budget.bytesPerSecond())
+                .isEqualTo(BackgroundBudget.REPLICA_CEILING_BYTES_PER_SECOND);
+    }
+
+    @Test
     void smallWritesGoInBurstsAtTheSameRate() {
         BackgroundBudget budget = new BackgroundBudget(clock, 1_000, 1);
         int waits = 0;

@@ -14,12 +14,15 @@ import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.NodeId;
+import coterie.storage.Change;
 import coterie.storage.codec.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
 import coterie.storage.table.ShardTable;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import java.math.BigInteger;
 import java.util.List;
 import java.util.stream.IntStream;
@@ -127,6 +130,27 @@ class MapClusterTest {
                 .isInstanceOf(WriteOutcome.Written.class);
 
         assertThat(nodes.stored(0).isAbsent()).isTrue();
+    }
+
+    @Test
+    void aReplicaThatMissedADeleteTakesAPlainValueButNoneReplacesALiveMap() {
+        update(0, adding(MapEntry.flag("f")), 3, Quorum.Kind.STRICT);
+        nodes.interceptor.loses =
+                (to, message) ->
+                        to.equals(nodes.machines.get(2).id())
+                                && (message instanceof PeerRequest.Write<?>
+                                        || message instanceof RepairRequest<?>);
+        update(0, adding(MapEntry.flag("g")), 2, Quorum.Kind.STRICT);
+        Content plain = NamedValues.named("plain", 0);
+        PutRequest early =
+                new PutRequest(
+                        KEY, plain, nodes.stored(0).context(), null, null, null, TIMEOUT_NANOS);
+        assertThat(nodes.ask(listener -> nodes.node(2).put(early, listener::accept)))
+                .isEqualTo(new WriteOutcome.Refused(Change.WrongType.WRONG_TYPE));
+
+        nodes.put(2, plain, nodes.put(0, Tombstone.TOMBSTONE, null, 2), 3);
+
+        assertThat(nodes.get(2)).containsExactly("plain");
     }
 
     @Test

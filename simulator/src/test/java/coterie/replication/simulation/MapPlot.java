@@ -16,6 +16,8 @@ import coterie.storage.map.MapView;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -34,7 +36,11 @@ final class MapPlot {
     private static final long SECOND_NANOS = 1_000 * Scenario.MILLIS;
     private static final long TIMEOUT_NANOS = 2 * SECOND_NANOS;
     private static final int MAX_TRIES = 8;
-    private static final List<Key> KEYS = List.of(key("one"), key("other"));
+
+    /** It is also cleared and deleted, so it may lack anything, but must count nothing twice. */
+    private static final Key RESET = key("reset");
+
+    private static final List<Key> KEYS = List.of(key("one"), key("other"), RESET);
 
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
@@ -90,6 +96,9 @@ final class MapPlot {
         }
         Key key = KEYS.get(random.nextInt(KEYS.size()));
         Expected map = Objects.requireNonNull(expected.get(key));
+        if (key.equals(RESET) && random.nextInt(25) == 0) {
+            reset(map);
+        }
         switch (random.nextInt(8)) {
             case 0, 1, 2 -> increment(key, map, "");
             case 3, 4 -> increment(key, map, "id" + numbers++);
@@ -111,6 +120,24 @@ final class MapPlot {
                 null,
                 requestId.isEmpty() ? 1 : MAX_TRIES,
                 () -> map.counted.merge(field, amount, (one, other) -> one | other));
+    }
+
+    private void reset(Expected map) {
+        Value value =
+                random.nextBoolean()
+                        ? Tombstone.TOMBSTONE
+                        : new MapUpdate(
+                                        List.of(),
+                                        List.of(),
+                                        List.of("n" + map.increments / 30),
+                                        1 << 20)
+                                .toContent();
+        if (!cluster.servers().isEmpty()) {
+            anyNode()
+                    .put(
+                            new PutRequest(RESET, value, null, null, null, null, TIMEOUT_NANOS),
+                            _ -> {});
+        }
     }
 
     private void add(Key key, Expected map, String element) {
@@ -279,11 +306,16 @@ final class MapPlot {
             violations.add("the replicas of " + key + " differ");
         }
         MapView view = MapView.of(replicas.getFirst());
+        if (key.equals(RESET)) {
+            map.counted.clear();
+            map.present.clear();
+            map.kept.clear();
+        }
         map.sent.forEach((field, sent) -> {
             long count = view.counters().getOrDefault(field, BigInteger.ZERO).longValueExact();
             if ((count & ~sent) != 0 || (map.counted.getOrDefault(field, 0L) & ~count) != 0) {
                 violations.add(
-                        "%s %s is %x, but %x was sent and %x acknowledged"
+                        "%s %s is %s, but %s was sent and %s acknowledged"
                                 .formatted(
                                         key,
                                         field,

@@ -350,15 +350,15 @@ final class Applier {
             changes.remove(key, false);
         }
         moveExpiry(recordKey, held.siblings().nextExpiryMillis(), Value.NEVER);
-        noteTotals(recordKey, held, Siblings.NONE, snapshot);
+        noteTotals(recordKey, held, null, snapshot);
         side(snapshot).unlist(recordKey);
     }
 
     private void noteTotals(
-            byte[] recordKey, RecordLookup held, Siblings after, ReadView snapshot) {
+            byte[] recordKey, RecordLookup held, @Nullable StoredRecord after, ReadView snapshot) {
         if (held instanceof RecordLookup.Damaged
                 || hasManyEntries(held.siblings())
-                || hasManyEntries(after)) {
+                || (after != null && hasManyEntries(after.siblings()))) {
             side(snapshot).noteTotals(recordKey, after);
         }
     }
@@ -394,7 +394,7 @@ final class Applier {
                 recordKey,
                 held.siblings().nextExpiryMillis(),
                 record.siblings().nextExpiryMillis());
-        noteTotals(recordKey, held, record.siblings(), snapshot);
+        noteTotals(recordKey, held, record, snapshot);
         if (Purge.awaits(record, settings.keptIdle())) {
             side(snapshot).list(key, recordKey, record);
         } else if (held instanceof RecordLookup.Damaged

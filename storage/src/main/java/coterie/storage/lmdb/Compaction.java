@@ -72,6 +72,8 @@ final class Compaction implements LmdbTables.Observer {
             }
             requireRoom(source.fill(Reader.BACKGROUND).usedBytes());
             deleteLeftovers(shard);
+            // An earlier compaction may have failed to sync its rename.
+            DurableFile.syncDirectory(shard);
             this.copy = LmdbTables.open(shard.resolve(DIRECTORY), settings);
             source.observe(this);
         }
@@ -111,13 +113,13 @@ final class Compaction implements LmdbTables.Observer {
                 throw new IOException(failure);
             }
             try {
+                requireRoom(0);
                 if (position.table() < TABLES.size()) {
-                    requireRoom(0);
                     copyRows();
                     return false;
                 }
-                if (source.imaging().isInUse()) {
-                    return false; // a backup is reading the old file
+                if (source.isBackingUp()) {
+                    return false;
                 }
                 replace();
             } catch (IOException | UncheckedIOException e) {

@@ -25,6 +25,8 @@ public final class DirectorySnapshot implements AutoCloseable {
     /** They stay open, since each further transaction would leave pages of its own. */
     private final List<Engine.Flush> begun;
 
+    private final List<LmdbTables> reserved = new ArrayList<>();
+
     private DirectorySnapshot(List<LmdbShard> shards) {
         begun = new ArrayList<>(shards.stream().map(shard -> shard.engine().flush()).toList());
     }
@@ -33,8 +35,9 @@ public final class DirectorySnapshot implements AutoCloseable {
         DirectorySnapshot image = new DirectorySnapshot(shards);
         try {
             for (LmdbShard shard : shards) {
+                image.reserved.add(shard.tables());
                 shard.tables()
-                        .reserveMap(
+                        .beginBackup(
                                 Math.min(
                                         directory.toFile().getUsableSpace(),
                                         Math.max(1L << 36, shard.tables().endBytes())));
@@ -79,5 +82,7 @@ public final class DirectorySnapshot implements AutoCloseable {
         views.forEach(LmdbView::close);
         begun.forEach(Engine.Flush::close);
         begun.clear();
+        reserved.forEach(LmdbTables::endBackup);
+        reserved.clear();
     }
 }

@@ -61,6 +61,7 @@ final class LmdbTables implements SortedTables {
     private volatile long endBytes;
     private @Nullable Observer observer;
     private boolean isClosed;
+    private int backups;
 
     /** Follows the commits, under the tables' monitor. */
     interface Observer {
@@ -165,8 +166,18 @@ final class LmdbTables implements SortedTables {
         });
     }
 
+    /** Whether a backup needs the present file and its map. */
+    synchronized boolean isBackingUp() {
+        return backups > 0;
+    }
+
+    synchronized void endBackup() {
+        backups--;
+    }
+
     /** Lets so many bytes be added before the map has to grow. That costs addresses alone. */
-    synchronized void reserveMap(long bytes) {
+    synchronized void beginBackup(long bytes) {
+        backups++;
         long wanted = Math.min(mapMaxBytes, Long.highestOneBit(endBytes() + bytes) << 1);
         if (wanted > mapBytes) {
             grow(wanted);

@@ -164,11 +164,6 @@ final class LmdbView implements SortedTables.View {
         other.tables = ownTables;
     }
 
-    /** Whether some thread has it open. */
-    boolean isInUse() {
-        return lock.isLocked();
-    }
-
     /** Ends the transaction permanently. Only while locked. */
     void dispose() {
         isOpen = false;

@@ -32,6 +32,8 @@ public final class Folding {
     /** A few totals cost less than the work to fold them. More than any key has replicas. */
     public static final int KEPT_TOTALS = 16;
 
+    private static final int KEPT_IN_ALL_COUNTERS = 64;
+
     private Folding() {}
 
     private record Total(Sibling sibling, MapEntry entry) {}
@@ -46,18 +48,26 @@ public final class Folding {
         return totals;
     }
 
-    /** Whether the map has too many request ids, or a counter with too many other totals. */
-    public static boolean isDue(Siblings siblings) {
+    /**
+     * Whether the map has too many request ids or totals.
+     *
+     * @param copies its number of replicas, each of which keeps a total that cannot be folded
+     */
+    public static boolean isDue(Siblings siblings, int copies) {
         if (siblings.values().size() <= KEPT_TOTALS) {
             return false;
         }
         Map<String, Integer> counts = new HashMap<>();
+        int foldable = 0;
         for (Sibling sibling : siblings.values()) {
             MapEntry entry = sibling.value().isTotal() ? MapEntry.of(sibling) : null;
-            if (entry != null
-                    && counts.merge(entry.hasRequestId() ? "" : entry.field(), 1, Integer::sum)
-                            > KEPT_TOTALS) {
-                return true;
+            if (entry != null) {
+                int count =
+                        counts.merge(entry.hasRequestId() ? "" : entry.field(), 1, Integer::sum);
+                foldable += count > copies + 1 ? 1 : 0;
+                if (count > KEPT_TOTALS || foldable > KEPT_IN_ALL_COUNTERS) {
+                    return true;
+                }
             }
         }
         return false;

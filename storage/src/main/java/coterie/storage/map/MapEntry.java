@@ -47,6 +47,8 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
     }
 
     /**
+     * An increment.
+     *
      * @param requestId empty for an amount that goes into a running total
      */
     public static MapEntry counter(String field, String requestId, long amount) {

@@ -22,7 +22,6 @@ import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.Folding;
 import coterie.storage.map.TotalVersion;
 import coterie.storage.version.CausalContext;
-import coterie.storage.version.Siblings;
 import java.nio.ByteBuffer;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -300,9 +299,9 @@ public final class SideTransaction {
     }
 
     /** Keeps a row for a map exactly while it has too many totals. A new row lists none yet. */
-    public void noteTotals(byte[] recordKey, Siblings siblings) {
+    public void noteTotals(byte[] recordKey, @Nullable StoredRecord record) {
         boolean hasRow = get(ShardTable.FOLDS, recordKey) != null;
-        if (!Folding.isDue(siblings)) {
+        if (record == null || !Folding.isDue(record.siblings(), record.copies())) {
             if (hasRow) {
                 changes.remove(ShardTable.FOLDS, recordKey);
             }
@@ -313,7 +312,7 @@ public final class SideTransaction {
 
     /** Lists the totals of a map again, as of this commit. */
     public void listTotals(byte[] recordKey, StoredRecord record, long clusterMillis) {
-        if (Folding.isDue(record.siblings())) {
+        if (Folding.isDue(record.siblings(), record.copies())) {
             putTotals(
                     recordKey,
                     terms.commit(),

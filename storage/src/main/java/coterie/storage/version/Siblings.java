@@ -22,6 +22,8 @@ public final class Siblings {
     /** Of a key that nobody has ever written. */
     public static final Siblings NONE = new Siblings(CausalContext.EMPTY, List.of());
 
+    private static final long SIBLING_HEAP_BYTES = 160;
+
     private final CausalContext context;
     private final List<Sibling> values;
 
@@ -291,6 +293,14 @@ public final class Siblings {
             sum += sibling.value().sizeBytes();
         }
         return sum;
+    }
+
+    /**
+     * About what the siblings take in memory. That is far more than their values if they are a
+     * map's entries.
+     */
+    public long heapBytes() {
+        return sizeBytes() + SIBLING_HEAP_BYTES * Math.max(0, values.size() - 1);
     }
 
     @Override

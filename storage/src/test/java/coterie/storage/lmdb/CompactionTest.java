@@ -193,14 +193,11 @@ final class CompactionTest {
     @Test
     void waitsForABackupThatReadsTheOldFile() throws IOException {
         Compaction compaction = start();
-        tables.imaging().open();
-        try {
-            for (int step = 0; step < 100; step++) {
-                assertThat(compaction.step()).isFalse();
-            }
-        } finally {
-            tables.imaging().close();
+        tables.beginBackup(1 << 20);
+        for (int step = 0; step < 100; step++) {
+            assertThat(compaction.step()).isFalse();
         }
+        tables.endBackup();
 
         assertThat(compaction.step()).isTrue();
         assertCompleteAlsoAfterReopening();

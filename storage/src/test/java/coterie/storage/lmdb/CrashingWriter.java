@@ -44,6 +44,7 @@ import java.util.Set;
 import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -127,7 +128,7 @@ final class CrashingWriter {
     private static void compactForever(Compactor compactor) {
         while (compactor.status().failure() == null) {
             compactor.start();
-            Thread.yield();
+            LockSupport.parkNanos(1_000_000);
         }
         say("failed " + compactor.status().failure());
     }
