@@ -178,7 +178,7 @@ public class BadInputTest {
     void unknownPathsAndMethodsAreToldApart() {
         assertProblem(api.request("GET", "/v1/no-such"), 404, "not-found", "/v1/no-such");
         assertProblem(api.request("GET", "/v1/cluster/"), 404, "not-found");
-        RawClient.Response post = api.request("POST", "/v1/kv/b/k");
+        RawClient.Response post = api.request("POST", "/v1/strong/b/k");
         assertProblem(post, 405, "method-not-allowed", "POST", "GET, HEAD, PUT, PATCH, DELETE");
         assertThat(post.header("Allow")).isEqualTo("GET, HEAD, PUT, PATCH, DELETE");
         assertThat(api.request("PUT", "/v1/kv/b").header("Allow")).isEqualTo("GET, HEAD, DELETE");

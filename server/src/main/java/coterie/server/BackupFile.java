@@ -9,7 +9,7 @@ import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.MetadataCodec;
 import coterie.replication.paxos.PaxosLog;
 import coterie.ring.ClusterId;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.core.ShardCopy;
 import coterie.storage.lmdb.DirectorySnapshot;
 import java.io.BufferedInputStream;

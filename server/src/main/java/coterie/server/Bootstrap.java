@@ -20,7 +20,7 @@ import coterie.ring.Membership;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
 import coterie.ring.Ring;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.lmdb.LockedDirectory;
 import java.security.SecureRandom;
 import java.util.ArrayList;

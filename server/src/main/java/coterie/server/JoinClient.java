@@ -12,7 +12,7 @@ import coterie.replication.vertx.PeerAuthenticator;
 import coterie.replication.vertx.RejectionReason;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.vertx.core.Vertx;
 import java.io.IOException;
 import java.net.InetSocketAddress;

@@ -3,7 +3,7 @@ package coterie.server;
 import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.rollback.RunHistory;
 import coterie.storage.Mailbox;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import org.slf4j.Logger;

@@ -20,7 +20,7 @@ import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.micrometer.core.instrument.Counter;
 import io.micrometer.core.instrument.MeterRegistry;
 import java.io.IOException;

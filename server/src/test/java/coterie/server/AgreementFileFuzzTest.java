@@ -7,7 +7,7 @@ import coterie.replication.agreed.HostPort;
 import coterie.replication.paxos.PaxosLog;
 import coterie.ring.NodeId;
 import coterie.ring.property.Fuzz;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.List;
 import java.util.Map;
 import java.util.SplittableRandom;

@@ -2,8 +2,8 @@ package coterie.simulator;
 
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 
 /** Converts messages to and from the bytes that real nodes exchange. */
 public final class Frames {

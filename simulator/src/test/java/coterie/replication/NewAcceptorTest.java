@@ -22,7 +22,7 @@ import coterie.ring.Ring;
 import coterie.simulator.FakeEnvironment;
 import coterie.simulator.VirtualTime;
 import coterie.storage.StorageEngine;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SimulatedDisk;
 import coterie.storage.core.StorageSettings;
 import java.util.ArrayList;

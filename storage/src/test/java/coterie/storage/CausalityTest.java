@@ -6,7 +6,7 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.ReplicaModel.Known;
 import coterie.storage.ReplicaModel.State;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.Content;
 import coterie.storage.version.Dot;

@@ -1,8 +1,8 @@
 package coterie.benchmarks.micro;
 
 import coterie.storage.StoredRecord;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.RecordCodec;
 import java.nio.ByteBuffer;
 import java.util.concurrent.TimeUnit;

@@ -5,7 +5,7 @@ import static java.nio.charset.StandardCharsets.US_ASCII;
 import coterie.benchmarks.load.ClientOperation;
 import coterie.benchmarks.load.PayloadGenerator;
 import coterie.benchmarks.load.ServerResponse;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
 import io.netty.handler.codec.http2.DefaultHttp2Headers;

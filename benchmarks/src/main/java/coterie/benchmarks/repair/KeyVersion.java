@@ -2,7 +2,7 @@ package coterie.benchmarks.repair;
 
 import coterie.ring.Key;
 import coterie.storage.StoredRecord;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;

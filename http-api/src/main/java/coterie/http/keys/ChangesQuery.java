@@ -10,7 +10,7 @@ import coterie.http.edge.RequestTarget;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedRequest;
 import coterie.storage.ChangeFilter;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.vertx.core.MultiMap;
 import java.util.List;
 import java.util.Map;

@@ -2,9 +2,9 @@ package coterie.http.keys;
 
 import coterie.http.edge.RequestRejectedException;
 import coterie.ring.Key;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.CausalContext;
 import java.nio.ByteBuffer;

@@ -1,9 +1,9 @@
 package coterie.replication.agreed;
 
 import coterie.ring.Key;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.util.ArrayList;
 import java.util.List;
 

@@ -11,9 +11,9 @@ import coterie.replication.paxos.PaxosCodec;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 
 /**
  * Encodes and decodes {@link JoinRequest} and {@link JoinResponse}. The format version comes first,

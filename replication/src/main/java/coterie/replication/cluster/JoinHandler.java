@@ -13,7 +13,7 @@ import coterie.ring.NodeId;
 import coterie.ring.PendingRingChange;
 import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.Map;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;

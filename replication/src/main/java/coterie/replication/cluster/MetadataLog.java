@@ -21,7 +21,7 @@ import coterie.replication.shard.StateStore;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.RingChangeResult;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

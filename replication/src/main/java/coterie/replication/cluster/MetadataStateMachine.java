@@ -10,7 +10,7 @@ import coterie.replication.agreed.CommandResult;
 import coterie.replication.agreed.MetadataCodec;
 import coterie.ring.NodeId;
 import coterie.ring.RingChangeResult;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.Collection;
 import java.util.List;
 import java.util.TreeMap;

@@ -7,7 +7,7 @@ import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.FencingToken;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
 

@@ -1,9 +1,9 @@
 package coterie.replication.lock;
 
 import coterie.replication.api.Failure;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.version.Content;
 import java.time.Duration;
 

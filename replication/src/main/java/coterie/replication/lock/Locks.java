@@ -6,7 +6,7 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
 import coterie.replication.shard.Backoff;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.time.Duration;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;

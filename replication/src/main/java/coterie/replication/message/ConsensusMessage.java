@@ -3,9 +3,9 @@ package coterie.replication.message;
 import coterie.consensus.LogMessage;
 import coterie.replication.paxos.PaxosCodec;
 import coterie.ring.Epoch;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 
 /**
  * A message of the metadata log's consensus protocol. It goes to a node's first shard. It is not

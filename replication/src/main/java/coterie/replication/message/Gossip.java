@@ -2,9 +2,9 @@ package coterie.replication.message;
 
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.util.List;
 
 /**

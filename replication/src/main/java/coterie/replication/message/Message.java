@@ -1,7 +1,7 @@
 package coterie.replication.message;
 
 import coterie.ring.Epoch;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 
 /** A message between nodes. Every message carries its sender's ring epoch. */
 public sealed interface Message permits PeerRequest, PeerReply, NodeMessage {

@@ -1,9 +1,9 @@
 package coterie.replication.message;
 
 import coterie.ring.Epoch;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 
 /**
  * A report of the sender's storage position, for rollback detection. It precedes replies, and has

@@ -1,9 +1,9 @@
 package coterie.replication.message;
 
 import coterie.ring.Epoch;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 
 /**
  * The response to {@link WitnessRequest}: the requester's latest run that the responder has stored

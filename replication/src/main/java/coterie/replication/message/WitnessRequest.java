@@ -1,9 +1,9 @@
 package coterie.replication.message;
 
 import coterie.ring.Epoch;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 
 /**
  * A starting node's request that a member return, or store, the node's latest run, for rollback

@@ -12,9 +12,9 @@ import coterie.consensus.Snapshot;
 import coterie.consensus.member.MemberMessage;
 import coterie.consensus.paxos.PaxosMessage;
 import coterie.ring.NodeId;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 
 /**
  * Encodes and decodes a {@link LogMessage}: the format version, the kind, the generation, then the

@@ -1,8 +1,8 @@
 package coterie.replication.register;
 
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -2,9 +2,9 @@ package coterie.replication.register;
 
 import coterie.replication.register.PartitionState.Part;
 import coterie.replication.register.Register.Knowledge;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;

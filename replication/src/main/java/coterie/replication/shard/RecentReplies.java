@@ -3,8 +3,8 @@ package coterie.replication.shard;
 import coterie.replication.message.MessageCodec;
 import coterie.replication.message.PeerReply;
 import coterie.ring.NodeId;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import org.jspecify.annotations.Nullable;
 
 /**

@@ -7,9 +7,9 @@ import coterie.replication.register.RegisterCodec;
 import coterie.ring.PartitionId;
 import coterie.storage.Cell;
 import coterie.storage.Cells;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 

@@ -11,9 +11,9 @@ import coterie.ring.Key;
 import coterie.storage.Cell;
 import coterie.storage.Cells;
 import coterie.storage.Stamp;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import org.jspecify.annotations.Nullable;
 
 /**

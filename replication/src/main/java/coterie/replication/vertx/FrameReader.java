@@ -1,6 +1,6 @@
 package coterie.replication.vertx;
 
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.vertx.core.buffer.Buffer;
 
 /**

@@ -5,7 +5,7 @@ import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
 import coterie.replication.message.PeerReply;
 import coterie.replication.shard.Environment.Timer;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.net.NetSocketInternal;
 import java.time.Duration;

@@ -2,9 +2,9 @@ package coterie.replication.vertx;
 
 import coterie.replication.agreed.HostPort;
 import coterie.ring.NodeId;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.List;

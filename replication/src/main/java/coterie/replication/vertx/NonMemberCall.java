@@ -1,7 +1,7 @@
 package coterie.replication.vertx;
 
 import coterie.replication.agreed.HostPort;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.vertx.core.Context;
 import io.vertx.core.Future;
 import io.vertx.core.Promise;

@@ -1,8 +1,8 @@
 package coterie.replication.vertx;
 
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import io.vertx.core.buffer.Buffer;
 import org.jspecify.annotations.Nullable;
 

@@ -1,7 +1,7 @@
 package coterie.replication.vertx;
 
 import coterie.replication.message.Message;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import io.netty.buffer.ByteBuf;
 import io.netty.util.ReferenceCountUtil;
 import io.vertx.core.internal.net.NetSocketInternal;

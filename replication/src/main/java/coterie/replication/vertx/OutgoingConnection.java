@@ -4,7 +4,7 @@ import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment.Timer;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.vertx.core.Future;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.internal.net.NetSocketInternal;

@@ -6,7 +6,7 @@ import coterie.replication.message.MessageCodec;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import io.netty.channel.EventLoop;
 import io.vertx.core.Context;
 import io.vertx.core.Future;

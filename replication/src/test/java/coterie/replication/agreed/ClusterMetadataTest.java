@@ -16,7 +16,7 @@ import coterie.ring.RingChange;
 import coterie.ring.RingChangeResult;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

@@ -9,7 +9,7 @@ import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 

@@ -10,7 +10,7 @@ import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
 import coterie.ring.RingChange;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.List;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;

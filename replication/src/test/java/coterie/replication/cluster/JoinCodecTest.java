@@ -14,7 +14,7 @@ import coterie.replication.cluster.JoinResponse.Reason;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.Arrays;
 import java.util.HexFormat;
 import java.util.List;

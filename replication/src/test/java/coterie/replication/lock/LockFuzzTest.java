@@ -1,7 +1,7 @@
 package coterie.replication.lock;
 
 import coterie.ring.property.Fuzz;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.version.Content;
 import java.time.Duration;
 import org.junit.jupiter.api.Tag;

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.vertx.core.buffer.Buffer;
 import java.util.ArrayList;
 import java.util.Arrays;

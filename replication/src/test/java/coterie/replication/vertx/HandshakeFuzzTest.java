@@ -8,7 +8,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.property.Fuzz;
 import coterie.ring.property.Gen;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.netty.buffer.Unpooled;
 import io.netty.channel.embedded.EmbeddedChannel;
 import io.vertx.core.buffer.Buffer;

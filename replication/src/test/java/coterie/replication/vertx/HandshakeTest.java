@@ -9,7 +9,7 @@ import coterie.replication.agreed.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import io.vertx.core.buffer.Buffer;
 import java.util.Arrays;
 import java.util.HexFormat;

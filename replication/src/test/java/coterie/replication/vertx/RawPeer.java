@@ -4,7 +4,7 @@ import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
 import coterie.ring.Epoch;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import java.io.BufferedInputStream;
 import java.io.DataInputStream;
 import java.io.EOFException;

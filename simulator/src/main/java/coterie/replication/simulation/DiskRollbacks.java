@@ -5,7 +5,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Purge;
 import coterie.storage.RecordLookup;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SimulatedDisk;
 import java.util.BitSet;
 import java.util.List;

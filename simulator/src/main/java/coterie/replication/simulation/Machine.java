@@ -6,7 +6,7 @@ import coterie.ring.NodeId;
 import coterie.simulator.Clock;
 import coterie.storage.Hint;
 import coterie.storage.RecordLookup;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.core.Durability;
 import coterie.storage.core.SimulatedDisk;
 import coterie.storage.core.SimulatedShard;

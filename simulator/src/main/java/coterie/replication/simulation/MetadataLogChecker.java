@@ -26,7 +26,7 @@ import coterie.ring.PartitionId;
 import coterie.ring.Ring;
 import coterie.ring.Topology;
 import coterie.storage.StoredRecord;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;

@@ -2,7 +2,7 @@ package coterie.replication.simulation;
 
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import org.jspecify.annotations.Nullable;
 
 /** An encoded message. */

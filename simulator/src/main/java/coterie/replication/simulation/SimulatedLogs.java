@@ -17,7 +17,7 @@ import coterie.replication.paxos.DurableStateCodec;
 import coterie.replication.paxos.PaxosLog;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;

@@ -14,7 +14,7 @@ import coterie.replication.shard.ShardParts;
 import coterie.ring.NodeId;
 import coterie.simulator.Frames;
 import coterie.storage.SiblingLimits;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SimulatedShard;
 import java.util.ArrayList;
 import java.util.LinkedHashSet;

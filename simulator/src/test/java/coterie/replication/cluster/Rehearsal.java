@@ -25,7 +25,7 @@ import coterie.ring.Topology;
 import coterie.simulator.Frames;
 import coterie.simulator.Network;
 import coterie.simulator.VirtualTime;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

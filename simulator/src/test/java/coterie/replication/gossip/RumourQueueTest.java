@@ -10,7 +10,7 @@ import coterie.replication.message.MessageCodec;
 import coterie.replication.message.Rumour;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -7,7 +7,7 @@ import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.simulator.VirtualTime;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.version.Content;
 import java.util.ArrayList;
 import java.util.HashMap;

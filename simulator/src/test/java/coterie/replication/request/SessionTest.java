@@ -23,7 +23,7 @@ import coterie.replication.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;

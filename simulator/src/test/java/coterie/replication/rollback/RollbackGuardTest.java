@@ -10,7 +10,7 @@ import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.simulator.FakeEnvironment;
 import coterie.simulator.VirtualTime;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;

@@ -6,7 +6,7 @@ import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.FeedRequest;
 import coterie.ring.Key;
 import coterie.storage.ChangeFilter;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Value;

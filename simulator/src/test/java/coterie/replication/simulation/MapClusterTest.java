@@ -15,7 +15,7 @@ import coterie.replication.message.RepairRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.NodeId;
 import coterie.storage.Change;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;

@@ -20,7 +20,7 @@ import coterie.ring.PartitionId;
 import coterie.storage.Change;
 import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.ArrayList;
 import java.util.EnumSet;
 import java.util.List;

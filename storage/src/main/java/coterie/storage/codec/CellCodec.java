@@ -1,5 +1,7 @@
 package coterie.storage.codec;
 
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 

@@ -4,6 +4,9 @@ import coterie.ring.Key;
 import coterie.storage.ChangeFilter;
 import coterie.storage.ChangePosition;
 import coterie.storage.Stamp;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 
 /** Encodes and decodes the types of the change index, for rows, messages and cursors. */
 public final class ChangeCodec {

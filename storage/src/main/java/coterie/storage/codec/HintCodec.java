@@ -3,6 +3,9 @@ package coterie.storage.codec;
 import coterie.ring.Key;
 import coterie.storage.Hint;
 import coterie.storage.StoredRecord;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 

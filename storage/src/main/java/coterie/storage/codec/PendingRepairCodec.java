@@ -4,6 +4,9 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.storage.PendingRepair;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
 
 /**

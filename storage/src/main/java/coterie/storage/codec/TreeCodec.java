@@ -1,6 +1,9 @@
 package coterie.storage.codec;
 
 import coterie.storage.StoredRecord;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.merkle.TreeImage;
 import coterie.storage.merkle.TreeImage.LeafDigest;
 import coterie.storage.merkle.TreeShape;

@@ -1,5 +1,8 @@
 package coterie.storage.codec;
 
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;

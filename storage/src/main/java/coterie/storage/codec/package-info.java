@@ -3,7 +3,7 @@
  *
  * <p>Start with {@link coterie.storage.codec.VersionCodec}, then {@link
  * coterie.storage.codec.RecordCodec}. Every format is versioned and pinned by golden files. Invalid
- * input causes nothing worse than a {@link coterie.storage.codec.MalformedException}. This package
+ * input causes nothing worse than a {@link coterie.storage.binary.MalformedException}. This package
  * is independent of the code that stores or sends the bytes.
  */
 @NullMarked

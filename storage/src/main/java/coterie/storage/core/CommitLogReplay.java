@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.Partitioner;
 import coterie.storage.RecordLookup;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.log.Tail;
 import coterie.storage.table.CellRows;

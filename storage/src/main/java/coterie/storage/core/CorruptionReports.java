@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.atomic.AtomicBoolean;
 

@@ -20,7 +20,7 @@ import coterie.storage.StorageStatistics;
 import coterie.storage.TableScan;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.UpdateOutcome.Cause;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.UpdateQueue.Offer;
 import coterie.storage.core.UpdateQueue.Pending;

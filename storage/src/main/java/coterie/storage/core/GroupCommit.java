@@ -2,7 +2,7 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.storage.ChangeListener;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.log.CommitLog;
 import coterie.storage.table.RowChanges;
 import coterie.storage.table.ShardTable;

@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.table.Row;
 import coterie.storage.table.Rows;
 import coterie.storage.table.ShardTable;

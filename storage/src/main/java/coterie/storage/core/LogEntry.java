@@ -1,9 +1,9 @@
 package coterie.storage.core;
 
 import coterie.storage.StoredRecord;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.table.ShardTable;

@@ -2,8 +2,8 @@ package coterie.storage.core;
 
 import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.table.Row;

@@ -2,8 +2,8 @@ package coterie.storage.core;
 
 import coterie.ring.Key;
 import coterie.storage.RecordLookup;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.MalformedException;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.table.Rows;
 import coterie.storage.table.ShardTable;

@@ -1,7 +1,7 @@
 package coterie.storage.core;
 
+import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.MalformedException;
 import coterie.storage.table.ShardTable;
 import java.io.BufferedOutputStream;
 import java.io.DataOutputStream;

@@ -1,6 +1,6 @@
 package coterie.storage.core;
 
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.core.SortedTables.Reader;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.table.ShardTable;

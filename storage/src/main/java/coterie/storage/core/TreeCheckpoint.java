@@ -1,10 +1,10 @@
 package coterie.storage.core;
 
 import coterie.ring.PartitionId;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.CellCodec;
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
 import coterie.storage.codec.TreeCodec;
 import coterie.storage.core.SortedTables.Transaction;
 import coterie.storage.merkle.TreeImage;

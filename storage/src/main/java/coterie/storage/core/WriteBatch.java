@@ -4,7 +4,7 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
 import coterie.storage.StoredRecord;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.RecordCodec;
 import coterie.storage.merkle.TreeContribution;
 import coterie.storage.table.Row;

@@ -1,6 +1,6 @@
 package coterie.storage.log;
 
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import coterie.storage.log.Tail.Place;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -1,6 +1,6 @@
 package coterie.storage.log;
 
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
 import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;

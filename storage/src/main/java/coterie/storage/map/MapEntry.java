@@ -2,9 +2,9 @@ package coterie.storage.map;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import java.math.BigInteger;

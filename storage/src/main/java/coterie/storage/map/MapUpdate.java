@@ -1,8 +1,8 @@
 package coterie.storage.map;
 
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.math.BigInteger;

@@ -3,9 +3,9 @@ package coterie.storage.table;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.Cell;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.CellCodec;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.MalformedException;
 import java.nio.ByteBuffer;
 import org.jspecify.annotations.Nullable;
 

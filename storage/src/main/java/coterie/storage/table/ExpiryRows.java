@@ -3,9 +3,9 @@ package coterie.storage.table;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.ExpiryScan;
-import coterie.storage.codec.Input;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.MalformedException;
 import coterie.storage.version.Value;
 import java.nio.ByteBuffer;
 

@@ -4,8 +4,8 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.PendingRepair;
 import coterie.storage.Slot;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.KeyCodec;
-import coterie.storage.codec.Output;
 import coterie.storage.codec.PendingRepairCodec;
 
 /** Builds the keys of table rows. */

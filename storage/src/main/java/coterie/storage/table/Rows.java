@@ -1,6 +1,6 @@
 package coterie.storage.table;
 
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;

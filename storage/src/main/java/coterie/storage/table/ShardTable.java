@@ -1,6 +1,6 @@
 package coterie.storage.table;
 
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.util.List;
 
 /** The tables in which a shard stores its data. */

@@ -10,6 +10,8 @@ import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.Hint;
 import coterie.storage.PendingRepair;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;

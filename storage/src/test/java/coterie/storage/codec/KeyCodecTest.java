@@ -8,6 +8,8 @@ import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.Arrays;

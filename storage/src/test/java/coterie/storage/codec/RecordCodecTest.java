@@ -6,6 +6,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.StoredRecord;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Siblings;
 import java.io.IOException;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.TreeCodec.Dated;
 import coterie.storage.merkle.TreeImage;
 import coterie.storage.merkle.TreeImage.LeafDigest;

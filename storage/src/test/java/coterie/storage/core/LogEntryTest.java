@@ -5,8 +5,8 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.storage.EngineProbe;
 import coterie.storage.RecordLookup;
-import coterie.storage.codec.MalformedException;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
 import coterie.storage.table.Row;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;
@@ -113,7 +113,7 @@ final class LogEntryTest {
                 assertThatThrownBy(() -> rows(cut)).isInstanceOf(MalformedException.class);
             }
         }
-        for (int unknown : new int[] {6, 7, 12, 255}) {
+        for (int unknown : new int[] {6, 7, 13, 255}) {
             assertThatThrownBy(() -> rows(FORMAT_1 + row(unknown, "key", "00")))
                     .isInstanceOf(MalformedException.class);
         }

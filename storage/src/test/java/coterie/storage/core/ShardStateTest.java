@@ -3,7 +3,7 @@ package coterie.storage.core;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.HexFormat;
 import org.junit.jupiter.api.Test;

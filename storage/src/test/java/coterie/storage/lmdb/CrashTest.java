@@ -2,8 +2,8 @@ package coterie.storage.lmdb;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.storage.codec.Input;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.core.Durability;
 import coterie.storage.version.CausalContext;

@@ -17,7 +17,7 @@ import coterie.storage.StoreWriteAsHint;
 import coterie.storage.Update;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.core.Durability;
 import coterie.storage.core.Engine;

@@ -6,7 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.table.ShardTable;

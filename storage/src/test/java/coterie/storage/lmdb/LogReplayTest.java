@@ -10,7 +10,7 @@ import coterie.storage.CellUpdate;
 import coterie.storage.PendingRepairChange;
 import coterie.storage.RecordLookup;
 import coterie.storage.UpdateOutcome;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.core.Inside;
 import coterie.storage.core.StorageSettings;
 import coterie.storage.log.CommitLog;

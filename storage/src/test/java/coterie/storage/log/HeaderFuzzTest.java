@@ -3,7 +3,7 @@ package coterie.storage.log;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.property.Fuzz;
-import coterie.storage.codec.Output;
+import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
-import coterie.storage.codec.MalformedException;
+import coterie.storage.binary.MalformedException;
 import java.nio.ByteBuffer;
 import java.util.Arrays;
 import java.util.TreeMap;

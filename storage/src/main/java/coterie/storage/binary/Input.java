@@ -1,4 +1,4 @@
-package coterie.storage.codec;
+package coterie.storage.binary;
 
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

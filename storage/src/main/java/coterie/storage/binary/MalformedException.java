@@ -1,4 +1,4 @@
-package coterie.storage.codec;
+package coterie.storage.binary;
 
 /**
  * Signals that bytes are not valid in this version of their format. The message describes the

@@ -1,4 +1,4 @@
-package coterie.storage.codec;
+package coterie.storage.binary;
 
 import java.lang.invoke.MethodHandles;
 import java.lang.invoke.VarHandle;
