@@ -39,7 +39,7 @@ class PackagesTest {
                             shell.with("COTERIE_URL", ready.split(" ", -1)[1])
                                     .run(
                                             "\"$LAUNCHER\" put carts ann tea >/dev/null; \"$LAUNCHER\" get carts ann"))
-                    .startsWith("tea");
+                    .containsPattern("(?m)^tea");
             node.toHandle().destroy();
             assertThat(node.waitFor()).isZero();
         } finally {

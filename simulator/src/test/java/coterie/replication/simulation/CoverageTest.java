@@ -20,7 +20,8 @@ class CoverageTest {
     /**
      * Takes 65,536 forwarded writes within a minute: {@code ForwardedRequestsTest} sees it; or more
      * members, or a relay with more to do: {@code GossiperTest} sees it; or a word that comes too
-     * late: {@code RepairTest}; or values that expire: {@code ExpirySimulationTest}.
+     * late: {@code RepairTest}; or values that expire: {@code ExpirySimulationTest}; or maps:
+     * {@code MapSimulationTest}.
      */
     private static final Set<Event> SEEN_ELSEWHERE =
             EnumSet.of(
@@ -29,7 +30,8 @@ class CoverageTest {
                     Event.RELAY_REFUSED,
                     Event.DROP_REFUSED,
                     Event.RECORD_EXPIRED,
-                    Event.REGISTER_EXPIRED);
+                    Event.REGISTER_EXPIRED,
+                    Event.TOTALS_FOLDED);
 
     /** Runs that change the ring see to it. */
     private static final Set<Event> OF_CHANGES =
