@@ -36,9 +36,6 @@ final class TransferSource {
     /** About what it costs to look for one version. */
     private static final long LOOK_BYTES = 128;
 
-    /** A page takes no more of the budget, so that it is paid before its asker gives up. */
-    private static final long PAGES_PER_SECOND = 4;
-
     private final ShardContext shard;
     private final Completeness completeness;
 
@@ -111,8 +108,7 @@ final class TransferSource {
     }
 
     private void scan(NodeId from, RepairRequest.FetchRecords fetch) {
-        long share = shard.budget().bytesPerSecond() / PAGES_PER_SECOND;
-        int bytes = Math.clamp(share, 1, RepairRequest.RECORDS_BYTES);
+        int bytes = Math.clamp(shard.budget().transferPageBytes(), 1, RepairRequest.RECORDS_BYTES);
         Scan scan = new Scan(fetch.partition(), fetch.after(), RepairRequest.MAX_RECORDS, bytes);
         shard.engine()
                 .scan(

@@ -59,6 +59,12 @@ public final class BackgroundBudget {
     private static final long PAGES_PER_SECOND = 64;
     private static final long MAX_PAGE_BYTES = 1L << 20;
 
+    /** A transferred page must be paid for before its receiver gives up. */
+    private static final long TRANSFER_PAGES_PER_SECOND = 4;
+
+    /** Requests wait behind a page on both event loops and on the connection. */
+    private static final long BUSY_TRANSFER_PAGE_BYTES = 128L << 10;
+
     /** About what a record costs to read besides its values. */
     private static final long ENTRY_BYTES = 128;
 
@@ -168,6 +174,12 @@ public final class BackgroundBudget {
      */
     public long pageBytes() {
         return Math.clamp((long) bytesPerSecond / PAGES_PER_SECOND, 1, MAX_PAGE_BYTES);
+    }
+
+    /** The size limit of a page of records for a new or empty replica. */
+    public long transferPageBytes() {
+        long affordable = (long) bytesPerSecond / TRANSFER_PAGES_PER_SECOND;
+        return isBusy ? Math.min(affordable, BUSY_TRANSFER_PAGE_BYTES) : affordable;
     }
 
     /** What it costs to read a page of records. */

@@ -168,6 +168,15 @@ class BackgroundBudgetTest {
     }
 
     @Test
+    void transfersUseSmallPagesOnlyWhileClientsKeepTheShardBusy() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
+        second(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
+        assertThat(budget.transferPageBytes()).isEqualTo(128 << 10);
+        second(budget, 2 * MILLIS, 10);
+        assertThat(budget.transferPageBytes()).isGreaterThan(1 << 20);
+    }
+
+    @Test
     void neverRisesAboveItsCeiling() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         second(budget, 2 * MILLIS);
