@@ -103,6 +103,27 @@ public final class AdminProbe implements AutoCloseable {
         return endpointByNode;
     }
 
+    /** The number of hints that all nodes hold. */
+    public long hints() throws IOException, InterruptedException {
+        long hints = 0;
+        for (Endpoint endpoint : endpoints) {
+            for (JsonNode target : get(endpoint, "/v1/hints").path("targets")) {
+                hints += target.path("hints").longValue();
+            }
+        }
+        return hints;
+    }
+
+    /** The number of Merkle trees that a node has yet to rebuild. */
+    public int rebuildingTrees(int node) throws IOException, InterruptedException {
+        return get(endpoints.get(node), "/v1/node").at("/antiEntropy/trees/rebuilding").intValue();
+    }
+
+    /** Whether a node started empty, and has not yet compared all its partitions. */
+    public boolean isRefilling(int node) throws IOException, InterruptedException {
+        return !get(endpoints.get(node), "/v1/hints").path("unverified").isEmpty();
+    }
+
     /**
      * A document that a node shows.
      *

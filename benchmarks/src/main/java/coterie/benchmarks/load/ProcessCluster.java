@@ -36,6 +36,7 @@ public final class ProcessCluster implements AutoCloseable {
     /** The shutdown hook reads it too. */
     private final List<Process> processes = new CopyOnWriteArrayList<>();
 
+    private final List<ProcessBuilder> commands = new ArrayList<>();
     private final Thread hook = new Thread(this::destroy, "end-nodes");
     private List<Integer> ports = List.of();
     private List<Endpoint> endpoints = List.of();
@@ -69,7 +70,7 @@ public final class ProcessCluster implements AutoCloseable {
                                 settings,
                                 "serve",
                                 "--id=" + id(node),
-                                "--data=" + directory().resolve(id(node)),
+                                "--data=" + directory(node),
                                 "--http=" + HOST + ":" + ports.get(node),
                                 "--peer=" + HOST + ":" + ports.get(nodes + node),
                                 "--cluster=" + members);
@@ -180,6 +181,7 @@ public final class ProcessCluster implements AutoCloseable {
     /** Starts any program as the next process of this cluster. */
     public void launch(ProcessBuilder command) throws IOException {
         processes.add(command.start());
+        commands.add(command);
     }
 
     /**
@@ -213,6 +215,11 @@ public final class ProcessCluster implements AutoCloseable {
 
     public Path directory() {
         return directory.path();
+    }
+
+    /** The data directory of one node. */
+    public Path directory(int node) {
+        return directory().resolve(id(node));
     }
 
     /** The processes, in the order in which they started. */
@@ -273,6 +280,12 @@ public final class ProcessCluster implements AutoCloseable {
         processes.get(process).destroyForcibly().onExit().join();
     }
 
+    /** Starts a killed {@code serve} process again, and waits until it is ready. */
+    public void restart(int node) throws IOException {
+        processes.set(node, commands.get(node).start());
+        awaitNode(node);
+    }
+
     /** Shuts the servers down and keeps their data. Returns whether all exited with 0 in time. */
     public boolean stop(Duration timeout) {
         processes.forEach(isDev ? process -> send(process, "quit") : Process::destroy);
@@ -281,6 +294,7 @@ public final class ProcessCluster implements AutoCloseable {
             isClean &= awaitExit(process, timeout) == 0;
         }
         processes.clear();
+        commands.clear();
         return isClean;
     }
 

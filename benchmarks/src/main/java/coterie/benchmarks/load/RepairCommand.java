@@ -55,6 +55,15 @@ public final class RepairCommand extends BenchmarkCommand {
     private double awaySeconds;
 
     @Option(
+            names = "--heat",
+            paramLabel = "SECONDS",
+            defaultValue = "40",
+            description =
+                    "How long the load runs before the first measurement, for the JIT compiler."
+                            + " Default: ${DEFAULT-VALUE}.")
+    private double heatSeconds;
+
+    @Option(
             names = "--staying",
             description = "Exclude the threads of the restarted node from 'server µs'. Linux only.")
     private boolean countsStaying;
@@ -124,6 +133,12 @@ public final class RepairCommand extends BenchmarkCommand {
 
         List<RepairImpact.Run> measure(ProgressPrinter progress)
                 throws IOException, InterruptedException {
+            if (heatSeconds > 0) {
+                progress.line("warming up");
+                RunResult _ =
+                        loadRun(plan.lasting(Duration.ZERO, duration(heatSeconds)), variant)
+                                .measure(0);
+            }
             List<RepairImpact.Run> runs = new ArrayList<>();
             for (int run = 1; run <= plan.runs(); run++) {
                 for (RepairWork work : works) {

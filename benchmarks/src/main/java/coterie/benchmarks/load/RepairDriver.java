@@ -1,6 +1,5 @@
 package coterie.benchmarks.load;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.benchmarks.harness.TempDirectory;
 import java.io.IOException;
 import java.util.List;
@@ -79,7 +78,7 @@ final class RepairDriver {
             kill();
         }
         if (work == RepairWork.REFILL) {
-            TempDirectory.delete(cluster.directory().resolve(ProcessCluster.id(last)));
+            TempDirectory.delete(cluster.directory(last));
         }
     }
 
@@ -100,11 +99,11 @@ final class RepairDriver {
         looks = 0;
         looksAtWork = 0;
         rounds = 0;
-        long before = hints();
+        long before = view.hints();
         while (System.nanoTime() < window.endNanos()) {
             look(work);
         }
-        return new Seen((double) looksAtWork / Math.max(1, looks), before - hints(), rounds);
+        return new Seen((double) looksAtWork / Math.max(1, looks), before - view.hints(), rounds);
     }
 
     private void look(RepairWork work) throws IOException, InterruptedException {
@@ -117,9 +116,9 @@ final class RepairDriver {
             }
             running |= inRound;
         }
-        long hints = hints();
-        int rebuilding = rebuilding();
-        boolean refilling = isRefilling();
+        long hints = view.hints();
+        int rebuilding = view.rebuildingTrees(last);
+        boolean refilling = view.isRefilling(last);
         looks++;
         looksAtWork +=
                 switch (work) {
@@ -135,7 +134,10 @@ final class RepairDriver {
     /** Waits until nothing is left to mend. */
     void settle() throws IOException, InterruptedException {
         long deadline = System.nanoTime() + TIMEOUT_NANOS;
-        while (hints() > 0 || rebuilding() > 0 || isRefilling() || isInRound()) {
+        while (view.hints() > 0
+                || view.rebuildingTrees(last) > 0
+                || view.isRefilling(last)
+                || isInRound()) {
             if (System.nanoTime() > deadline) {
                 throw new IOException("the cluster does not come to rest");
             }
@@ -149,26 +151,6 @@ final class RepairDriver {
             running |= view.get(endpoint, "/v1/anti-entropy").path("running").asBoolean();
         }
         return running;
-    }
-
-    /** Held by those that stay. */
-    private long hints() throws IOException, InterruptedException {
-        long hints = 0;
-        for (Endpoint endpoint : endpoints.subList(0, last)) {
-            for (JsonNode target : view.get(endpoint, "/v1/hints").path("targets")) {
-                hints += target.path("hints").longValue();
-            }
-        }
-        return hints;
-    }
-
-    private int rebuilding() throws IOException, InterruptedException {
-        JsonNode node = view.get(endpoints.getLast(), "/v1/node");
-        return node.path("antiEntropy").path("trees").path("rebuilding").intValue();
-    }
-
-    private boolean isRefilling() throws IOException, InterruptedException {
-        return !view.get(endpoints.getLast(), "/v1/hints").path("unverified").isEmpty();
     }
 
     private static void sleepUntil(long nanos) throws InterruptedException {

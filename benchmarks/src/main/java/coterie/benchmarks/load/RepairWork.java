@@ -8,7 +8,7 @@ enum RepairWork {
     ANTI_ENTROPY("anti-entropy"),
     /** A node is back after many writes that it missed, and gets its hints. */
     HANDOFF("handoff"),
-    /** A node is back after a crash, and computes its Merkle trees again. */
+    /** A node is back after a crash, and rebuilds any Merkle trees that it could not restore. */
     REBUILD("rebuild"),
     /** A node is back with an empty directory, and gets all that it held. */
     REFILL("refill");

@@ -11,13 +11,28 @@ import java.util.List;
 /** Measures one client that sends batches against many that send single requests. */
 final class BatchExperiment {
 
-    private static final int KEYS_PER_BATCH = 100;
+    static final int KEYS_PER_BATCH = 100;
     private static final String BUCKET = "batches";
 
     private final Testbed ground;
 
     BatchExperiment(Testbed ground) {
         this.ground = ground;
+    }
+
+    /** The same keys and mix in batches, each of which counts as one request. */
+    static Testbed.Case batched(Testbed ground, Testbed.Case single, String bucket) {
+        SystemUnderTest nodes = single.trial().subject();
+        return ground.load(
+                new SystemUnderTest(
+                        nodes.endpoints(),
+                        nodes.routing(),
+                        nodes.processes(),
+                        BatchCodec.protocol(KEYS_PER_BATCH, Testbed.VALUE_BYTES)),
+                bucket,
+                ground.scale().keys(Testbed.VALUE_BYTES) / KEYS_PER_BATCH,
+                BatchCodec.requestBytes(KEYS_PER_BATCH, Testbed.VALUE_BYTES),
+                single.trial().variant());
     }
 
     ExperimentResult measure() throws IOException, InterruptedException {
@@ -33,19 +48,7 @@ final class BatchExperiment {
                                     Testbed.VALUE_BYTES,
                                     ground.uniform("single writes", Mix.W, 2, 2))
                             .loaded();
-            SystemUnderTest batching =
-                    new SystemUnderTest(
-                            nodes.endpoints(),
-                            nodes.routing(),
-                            nodes.processes(),
-                            BatchCodec.protocol(KEYS_PER_BATCH, Testbed.VALUE_BYTES));
-            Testbed.Case batches =
-                    ground.load(
-                            batching,
-                            BUCKET,
-                            keys / KEYS_PER_BATCH,
-                            BatchCodec.requestBytes(KEYS_PER_BATCH, Testbed.VALUE_BYTES),
-                            single.trial().variant());
+            Testbed.Case batches = batched(ground, single, BUCKET);
             List<Testbed.Case> cases =
                     List.of(
                             single,

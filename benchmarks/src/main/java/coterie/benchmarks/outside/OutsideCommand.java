@@ -24,7 +24,8 @@ import picocli.CommandLine.Option;
         description = {
             "Measures three 'serve' processes over HTTP: warm-up, the cost of siblings and"
                     + " feeds, the DynamoDB API, value sizes, key counts (also with a page"
-                    + " cache smaller than the data), latency against rate, overload, and a dead node."
+                    + " cache smaller than the data), latency against rate, overload, a dead node,"
+                    + " and recovery after an absence, a crash or a lost disk."
                     + " It starts and stops the nodes itself.",
             "Percentiles are those of successful requests, and count from when a request was due."
                     + " 'server µs' is the CPU time of all nodes per request, and 'client µs' that of"
@@ -44,7 +45,9 @@ public final class OutsideCommand extends BenchmarkCommand {
         keys,
         curve,
         overload,
-        dead
+        dead,
+        absence,
+        recovery
     }
 
     @Option(
@@ -136,6 +139,12 @@ public final class OutsideCommand extends BenchmarkCommand {
         }
         if (asks(Part.curve) || asks(Part.overload) || asks(Part.dead)) {
             sections.addAll(rates(ground));
+        }
+        if (asks(Part.absence)) {
+            sections.add(new RecoveryExperiment(ground).absence());
+        }
+        if (asks(Part.recovery)) {
+            sections.add(new RecoveryExperiment(ground).crashAndRefill());
         }
         return sections;
     }

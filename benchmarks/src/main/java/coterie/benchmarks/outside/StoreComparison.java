@@ -72,6 +72,7 @@ final class StoreComparison {
         ExperimentResult reads = compared("reads", "Only reads", under(Mix.C, stores));
         List<ExperimentResult> sections = new ArrayList<>(List.of(mixed, writes, reads));
         sections.addAll(strongKeys());
+        sections.add(batches());
         return sections;
     }
 
@@ -95,6 +96,21 @@ final class StoreComparison {
                         "Each read followed by a write that merges its siblings",
                         under(Mix.M, List.of(siblings, coterie)));
         return List.of(single, merging, tail, disk());
+    }
+
+    private ExperimentResult batches() throws IOException, InterruptedException {
+        Testbed.Case batches =
+                BatchExperiment.batched(ground, coterie, BUCKET)
+                        .closed("Coterie, batches", ground.distribution(), Testbed.NODES);
+        ground.heat(batches);
+        return new ExperimentResult(
+                "batches",
+                "50% reads in batches, from one client for each node",
+                List.of(
+                        "a batch counts as one request, and has "
+                                + BatchExperiment.KEYS_PER_BATCH
+                                + " keys"),
+                ground.rows(List.of(batches, coterie)));
     }
 
     /** Of the other stores only etcd is linearizable. */
@@ -141,21 +157,12 @@ final class StoreComparison {
         return new ExperimentResult(name, title, ratios, rows);
     }
 
-    /** One run without a pause, so long that the nodes bring batches into LMDB during it. */
-    private VariantSummary sustained(Testbed.Case load, Duration length)
-            throws IOException, InterruptedException {
-        VariantSummary row = load.row();
-        row.add(load.bench().lasting(Duration.ZERO, length).measure(load.trial(), 1));
-        ground.checkNodes(load);
-        return row;
-    }
-
     private ExperimentResult tail() throws IOException, InterruptedException {
         Duration heat = ground.scale().heat();
         RunResult _ = coterie.measure(0);
-        VariantSummary peak = sustained(coterie.with(strict("the peak", Mix.A, 2)), heat);
+        VariantSummary peak = ground.sustained(coterie.with(strict("the peak", Mix.A, 2)), heat);
         Testbed.Case slower = coterie.atRate(COTERIE, TAIL_SHARE * peak.perSecond());
-        VariantSummary row = sustained(slower, heat.multipliedBy(2));
+        VariantSummary row = ground.sustained(slower, heat.multipliedBy(2));
         String ratio =
                 format(
                         "p99 of all requests: %.1f times their median",
@@ -170,7 +177,7 @@ final class StoreComparison {
         List<VariantSummary> rows = new ArrayList<>();
         Duration length = ground.scale().heat().multipliedBy(2);
         // The first two long batches make the commit log grow, and a new segment is written twice.
-        VariantSummary _ = sustained(coterie.with(strict(COTERIE, Mix.W, 2)), length);
+        VariantSummary _ = ground.sustained(coterie.with(strict(COTERIE, Mix.W, 2)), length);
         for (KeyDistribution.Name keys :
                 List.of(KeyDistribution.Name.zipfian, KeyDistribution.Name.uniform)) {
             Testbed.Case load =
@@ -178,7 +185,7 @@ final class StoreComparison {
                             .closed(keys + " keys", keys, Testbed.CLIENTS);
             RunResult _ = load.measure(0);
             double before = DiskWrites.bytes();
-            VariantSummary row = sustained(load, length);
+            VariantSummary row = ground.sustained(load, length);
             double writes = row.median(run -> run.tally().succeeded());
             double ratio = (DiskWrites.bytes() - before) / writes / Testbed.VALUE_BYTES;
             ratios.add(

@@ -188,6 +188,14 @@ record Testbed(
         return rows;
     }
 
+    /** Measures one run without a pause, which can be long enough to include flushes to LMDB. */
+    VariantSummary sustained(Case load, Duration length) throws IOException, InterruptedException {
+        VariantSummary row = load.row();
+        row.add(load.bench().lasting(Duration.ZERO, length).measure(load.trial(), 1));
+        checkNodes(load);
+        return row;
+    }
+
     /**
      * Called once a load was measured.
      *

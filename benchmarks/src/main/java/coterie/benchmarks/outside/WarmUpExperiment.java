@@ -33,10 +33,7 @@ final class WarmUpExperiment {
                             ground.uniform("writes", Mix.W, 2, 2));
             List<VariantSummary> rows = new ArrayList<>();
             for (String name : PERIODS) {
-                rows.add(new VariantSummary(name, 0));
-                rows.getLast()
-                        .add(load.bench().lasting(Duration.ZERO, period).measure(load.trial(), 1));
-                ground.checkNodes(load);
+                rows.add(ground.sustained(load.with(ground.uniform(name, Mix.W, 2, 2)), period));
             }
             return new ExperimentResult(
                     "warmup",

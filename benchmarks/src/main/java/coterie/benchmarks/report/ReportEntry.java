@@ -49,8 +49,8 @@ record ReportEntry(
                         "outside",
                         "The whole system from outside",
                         "What clients get over HTTP: mixes, sizes, many keys, rates up to saturation and"
-                                + " beyond, and a dead node.",
-                        isShort ? 8 : 40,
+                                + " beyond, a dead node, and recovery.",
+                        isShort ? 12 : 55,
                         isShort),
                 bench(
                         "growth",

@@ -28,6 +28,7 @@ class RepairCommandTest {
                         "--seconds=0.3",
                         "--warmup=0.3",
                         "--away=0.2",
+                        "--heat=0.2",
                         "--clients=4",
                         "--shared-contexts");
         assertThat(status).as(command.err()).isZero();
@@ -54,6 +55,7 @@ class RepairCommandTest {
                         "--launcher=" + String.join(",", QuickLauncher.words()),
                         "--http-port=" + Ports.free(3).getFirst(),
                         "--staying",
+                        "--heat=0",
                         "--work=REFILL",
                         "--keys=50",
                         "--seconds=0.2",

@@ -62,6 +62,18 @@ class OutsideCommandTest {
     @Tag("long")
     @Tag("processes")
     @Test
+    void recoveryIsMeasured() {
+        String launcher = String.join(",", QuickLauncher.words());
+        int status = command.run("--launcher=" + launcher, "--tiny", "--only=absence,recovery");
+        assertThat(status).as(command.err()).isZero();
+        assertThat(command.out())
+                .containsPattern("[1-9][\\d,]* hints were delivered")
+                .contains("| catching up | ", "refill: ", "file copy: ", "after compaction");
+    }
+
+    @Tag("long")
+    @Tag("processes")
+    @Test
     void aBaselineIsCompared() {
         String launcher = String.join(",", QuickLauncher.words());
         int status = command.run("--launcher=" + launcher, "--baseline=" + launcher, "--tiny");

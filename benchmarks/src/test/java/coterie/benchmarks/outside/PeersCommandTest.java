@@ -39,11 +39,12 @@ class PeersCommandTest {
                         "Cassandra: not installed (`mvn ",
                         "times the bare server",
                         "| Coterie, siblings kept | ",
+                        "| Coterie, batches | ",
                         "| Coterie, strong keys | ")
                 .containsAnyOf("times etcd", "etcd: not installed")
                 .containsAnyOf("times Redis", "Redis: not installed");
         assertThat(Files.readAllLines(directory.resolve("peers.csv")))
-                .filteredOn(line -> line.startsWith("mixed,") || line.startsWith("strong-"))
+                .filteredOn(line -> line.matches("(mixed,|strong-|batches,).*"))
                 .as("no request fails, and each read finds its value")
                 .isNotEmpty()
                 .allMatch(line -> line.endsWith(",\"\""));
