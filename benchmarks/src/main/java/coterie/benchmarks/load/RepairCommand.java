@@ -55,13 +55,13 @@ public final class RepairCommand extends BenchmarkCommand {
     private double awaySeconds;
 
     @Option(
-            names = "--heat",
+            names = "--jit-warmup",
             paramLabel = "SECONDS",
             defaultValue = "40",
             description =
                     "How long the load runs before the first measurement, for the JIT compiler."
                             + " Default: ${DEFAULT-VALUE}.")
-    private double heatSeconds;
+    private double jitWarmupSeconds;
 
     @Option(
             names = "--staying",
@@ -87,6 +87,10 @@ public final class RepairCommand extends BenchmarkCommand {
             throw new IllegalArgumentException(
                     "the quiet run is what all are compared with, and there is nothing else to"
                             + " compare");
+        }
+        if (jitWarmupSeconds < 0) {
+            throw new IllegalArgumentException(
+                    "--jit-warmup must be at least 0, not " + jitWarmupSeconds);
         }
         LoadPlan plan = planOptions.plan();
         ProgressPrinter progress = new ProgressPrinter(err());
@@ -133,10 +137,10 @@ public final class RepairCommand extends BenchmarkCommand {
 
         List<RepairImpact.Run> measure(ProgressPrinter progress)
                 throws IOException, InterruptedException {
-            if (heatSeconds > 0) {
+            if (jitWarmupSeconds > 0) {
                 progress.line("warming up");
                 RunResult _ =
-                        loadRun(plan.lasting(Duration.ZERO, duration(heatSeconds)), variant)
+                        loadRun(plan.lasting(Duration.ZERO, duration(jitWarmupSeconds)), variant)
                                 .measure(0);
             }
             List<RepairImpact.Run> runs = new ArrayList<>();

@@ -45,7 +45,7 @@ final class RecoveryExperiment {
             ground.heat(load);
             VariantSummary peak = ground.sustained(load, period);
             double rate = peak.perSecond() / 2;
-            VariantSummary quiet = ground.sustained(load.atRate("half of it", rate), period);
+            VariantSummary quiet = ground.sustained(load.atRate("half of the peak", rate), period);
 
             cluster.kill(VICTIM);
             Duration away = period.multipliedBy(15);
@@ -151,7 +151,7 @@ final class RecoveryExperiment {
         Process process =
                 new ProcessBuilder(command)
                         .redirectOutput(ProcessBuilder.Redirect.DISCARD)
-                        .redirectError(ProcessBuilder.Redirect.DISCARD)
+                        .redirectError(ProcessBuilder.Redirect.INHERIT)
                         .start();
         int status = ProcessCluster.awaitExit(process, TIMEOUT);
         return status == 0

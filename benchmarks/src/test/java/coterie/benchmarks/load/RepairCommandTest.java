@@ -28,7 +28,7 @@ class RepairCommandTest {
                         "--seconds=0.3",
                         "--warmup=0.3",
                         "--away=0.2",
-                        "--heat=0.2",
+                        "--jit-warmup=0.2",
                         "--clients=4",
                         "--shared-contexts");
         assertThat(status).as(command.err()).isZero();
@@ -55,7 +55,7 @@ class RepairCommandTest {
                         "--launcher=" + String.join(",", QuickLauncher.words()),
                         "--http-port=" + Ports.free(3).getFirst(),
                         "--staying",
-                        "--heat=0",
+                        "--jit-warmup=0",
                         "--work=REFILL",
                         "--keys=50",
                         "--seconds=0.2",
@@ -70,6 +70,8 @@ class RepairCommandTest {
         assertThat(command.run("--compare", "r=1", "r=2")).isEqualTo(2);
         assertThat(command.run("--work=QUIET")).isEqualTo(2);
         assertThat(command.run("--work=NAP")).isEqualTo(2);
+        assertThat(command.run("--jit-warmup=-1")).isEqualTo(2);
+        assertThat(command.err()).contains("--jit-warmup must be at least 0");
     }
 
     @Test

@@ -179,7 +179,8 @@ public final class BackgroundBudget {
     /** The size limit of a page of records for a new or empty replica. */
     public long transferPageBytes() {
         long affordable = (long) bytesPerSecond / TRANSFER_PAGES_PER_SECOND;
-        return isBusy ? Math.min(affordable, BUSY_TRANSFER_PAGE_BYTES) : affordable;
+        // Small pages could keep a slow link below the rate that the operator has set.
+        return isBusy && !isFixed ? Math.min(affordable, BUSY_TRANSFER_PAGE_BYTES) : affordable;
     }
 
     /** What it costs to read a page of records. */

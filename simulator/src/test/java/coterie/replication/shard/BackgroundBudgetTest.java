@@ -177,6 +177,13 @@ class BackgroundBudgetTest {
     }
 
     @Test
+    void aFixedRateKeepsLargeTransferPagesUnderLoad() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 100 << 20, 1);
+        second(budget, 2 * MILLIS, BackgroundBudget.BUSY_REQUESTS_PER_SECOND);
+        assertThat(budget.transferPageBytes()).isGreaterThan(1 << 20);
+    }
+
+    @Test
     void neverRisesAboveItsCeiling() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         second(budget, 2 * MILLIS);
