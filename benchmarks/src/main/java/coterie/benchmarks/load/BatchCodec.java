@@ -8,19 +8,26 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Sends each operation as a batch for consecutive keys. The results within a batch are not parsed.
+ * Sends each operation as a batch for consecutive keys. A batch counts with the highest status of
+ * its keys.
  */
 public final class BatchCodec implements WireProtocol.ClientCodec {
 
     /** Room for a line without its value. */
     private static final int LINE_BYTES = 128;
 
+    /** Where the status begins in each line of a response. */
+    private static final int STATUS_COLUMN = "{\"status\":".length();
+
     private final String head;
     private final String bucket;
     private final int keys;
     private final byte[] putEnd;
-    private final ResponseParser parser = new ResponseParser();
+    private final ResponseParser parser = new ResponseParser(this::readStatuses);
     private final ByteBuffer body;
+    private int column;
+    private int lineStatus;
+    private int highestStatus;
 
     private BatchCodec(Endpoint endpoint, String bucket, int keys, int valueBytes) {
         byte[] value = new byte[valueBytes];
@@ -61,12 +68,30 @@ public final class BatchCodec implements WireProtocol.ClientCodec {
             body.put(end);
         }
         parser.reset();
+        column = 0;
+        lineStatus = 0;
+        highestStatus = 0;
         request.put((head + body.position() + "\r\n\r\n").getBytes(UTF_8)).put(body.flip());
     }
 
     @Override
     public @Nullable ServerResponse decode(ByteBuffer input) throws MalformedResponse {
-        return HttpClientCodec.decode(parser, input);
+        ServerResponse response = HttpClientCodec.decode(parser, input);
+        return response == null || !response.ok()
+                ? response
+                : new ServerResponse(highestStatus, response.bodyBytes(), null, null);
+    }
+
+    private void readStatuses(byte[] bytes, int from, int to) {
+        for (int i = from; i < to; i++) {
+            if (bytes[i] == '\n') {
+                highestStatus = Math.max(highestStatus, lineStatus);
+                column = 0;
+                lineStatus = 0;
+            } else if (++column > STATUS_COLUMN && column <= STATUS_COLUMN + 3) {
+                lineStatus = 10 * lineStatus + bytes[i] - '0';
+            }
+        }
     }
 
     @Override

@@ -30,14 +30,18 @@ public final class LoadBenchmark {
      * @param progress is told what runs
      */
     public LoadBenchmark(LoadPlan plan, ProgressPrinter progress) {
+        this(plan, new SplittableRandom(plan.seed()), progress);
+    }
+
+    private LoadBenchmark(LoadPlan plan, SplittableRandom random, ProgressPrinter progress) {
         this.plan = plan;
-        this.random = new SplittableRandom(plan.seed());
+        this.random = random;
         this.progress = progress;
     }
 
-    /** The same with runs of another length. */
+    /** The same with runs of another length. Each call draws a new sequence of keys. */
     public LoadBenchmark lasting(Duration warmup, Duration measured) {
-        return new LoadBenchmark(plan.lasting(warmup, measured), progress);
+        return new LoadBenchmark(plan.lasting(warmup, measured), random.split(), progress);
     }
 
     /** Gives every key a value; false if some could not be loaded. */

@@ -282,8 +282,13 @@ public final class ProcessCluster implements AutoCloseable {
 
     /** Starts a killed {@code serve} process again, and waits until it is ready. */
     public void restart(int node) throws IOException {
-        processes.set(node, commands.get(node).start());
+        relaunch(node);
         awaitNode(node);
+    }
+
+    /** Starts a killed process again without waiting. */
+    public void relaunch(int process) throws IOException {
+        processes.set(process, commands.get(process).start());
     }
 
     /** Shuts the servers down and keeps their data. Returns whether all exited with 0 in time. */

@@ -38,6 +38,12 @@ final class ResponseParser {
         COMPLETE
     }
 
+    /** Receives the body in pieces, without its chunk framing. */
+    interface BodyListener {
+        void accept(byte[] bytes, int from, int to);
+    }
+
+    private final BodyListener bodyListener;
     private Part part = Part.STATUS_LINE;
     private byte[] partialLine = new byte[256];
     private int partialLength;
@@ -49,6 +55,14 @@ final class ResponseParser {
     private @Nullable String context;
     private final byte[] problem = new byte[PROBLEM_BYTES];
     private int problemLength;
+
+    ResponseParser() {
+        this((_, _, _) -> {});
+    }
+
+    ResponseParser(BodyListener bodyListener) {
+        this.bodyListener = bodyListener;
+    }
 
     /** Makes ready for the next response. */
     void reset() {
@@ -100,6 +114,7 @@ final class ResponseParser {
             System.arraycopy(bytes, from, problem, problemLength, kept);
             problemLength += kept;
         }
+        bodyListener.accept(bytes, from, from + taken);
         bodyBytes += taken;
         remaining -= taken;
         if (remaining == 0) {

@@ -39,7 +39,6 @@ final class RecoveryExperiment {
     /** At half of the peak load, a node is down for five minutes and then receives its hints. */
     ExperimentResult absence() throws IOException, InterruptedException {
         try (ProcessCluster cluster = ground.startNodes();
-                AdminProbe all = new AdminProbe(cluster.subject().endpoints());
                 AdminProbe survivors = new AdminProbe(cluster.firstOf(VICTIM).endpoints())) {
             Testbed.Case load = loaded(cluster);
             ground.heat(load);
@@ -55,12 +54,12 @@ final class RecoveryExperiment {
             long hints = survivors.hints();
 
             long start = System.nanoTime();
-            cluster.restart(VICTIM);
+            cluster.relaunch(VICTIM);
             Testbed.Case after = load.at(cluster.firstOf(VICTIM)).atRate("catching up", rate);
             VariantSummary catchingUp = after.row();
             await(() -> {
                 ground.sustained(after, period).results().forEach(catchingUp::add);
-                return all.hints() == 0;
+                return survivors.hints() == 0;
             });
             String result =
                     format(
