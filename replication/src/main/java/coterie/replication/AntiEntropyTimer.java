@@ -12,9 +12,13 @@ final class AntiEntropyTimer {
     /** The share of the interval by which nodes that started together drift apart. */
     private static final int JITTER_SHARE = 8;
 
+    /** Fewer hints on one shard are cheap to repair twice. */
+    static final int BACKLOG_HINTS = 256;
+
     private final ShardContext shard;
     private final IntConsumer begin;
     private int number;
+    private boolean hasSkipped;
 
     /**
      * @param shard on whose mailbox it runs
@@ -31,14 +35,27 @@ final class AntiEntropyTimer {
         if (settings.enabled()) {
             long interval = settings.intervalMillis() * NANOS_PER_MILLI;
             long jitter = shard.environment().random().nextLong(interval / JITTER_SHARE + 1);
-            shard.environment()
-                    .after(
-                            interval - jitter,
-                            () -> {
-                                beginOne();
-                                start();
-                            });
+            shard.environment().after(interval - jitter, this::intervalEnded);
         }
+    }
+
+    /**
+     * A round would send the same records as the hints, at a higher cost. It is never skipped twice
+     * in a row, so hints that are stuck cannot stop anti-entropy repair.
+     */
+    void intervalEnded() {
+        hasSkipped = !hasSkipped && isDeliveringBacklog();
+        if (!hasSkipped) {
+            beginOne();
+        }
+        start();
+    }
+
+    /** Keys are spread evenly, so one shard stands for all. */
+    private boolean isDeliveringBacklog() {
+        return shard.engine().hintCounts().stream()
+                .anyMatch(
+                        count -> count.hints() >= BACKLOG_HINTS && shard.isInReach(count.target()));
     }
 
     /** Begins one now, and returns its number. */

@@ -125,7 +125,7 @@ final class HintSession extends DeliveryOperation<Boolean> {
             ahead.clear();
             resumeAfter = null;
         }
-        pause(shard().budget().spendOnWrite(costBytes));
+        pause(shard().budget().spendOnHint(costBytes));
     }
 
     private static long weightBytes(HintScan.Entry entry) {

@@ -259,7 +259,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         answer = isOfMap ? CausalContext.EMPTY : store.answer();
         record = store.record();
         hold(record.siblings().heapBytes());
-        shard().budget().clientWrote(record.siblings().sizeBytes());
+        shard().budget().coordinatedWrite(record.siblings().sizeBytes());
         if (shard().rings().agreed().isUpgraded()) {
             delta =
                     SiblingsDelta.of(

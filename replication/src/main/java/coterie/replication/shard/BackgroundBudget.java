@@ -41,7 +41,7 @@ public final class BackgroundBudget {
     static final long REPLICA_CEILING_BYTES_PER_SECOND = 128L << 20;
 
     /** How many times as fast as the clients' writes a backlog is worked off, at least. */
-    static final double LEAD = 1.5;
+    static final double LEAD = 1.25;
 
     /** The rate at the start, and the least with a backlog, as a multiple of the floor. */
     static final int USUAL_FLOORS = 4;
@@ -80,9 +80,11 @@ public final class BackgroundBudget {
     private int requests;
     private boolean hasServedPeer;
     private long clientWriteBytes;
+    private long coordinatedBytes;
     private long spentBytes;
     private boolean hasWaited;
     private boolean hasBacklog;
+    private boolean hasSentHints;
 
     private volatile double bytesPerSecond;
     private double tokens;
@@ -109,9 +111,15 @@ public final class BackgroundBudget {
         judge();
     }
 
-    /** This shard stores a client's write of so many bytes, as its coordinator or as a replica. */
+    /** This shard stores a client's write of so many bytes. */
     public void clientWrote(long bytes) {
         clientWriteBytes += bytes + WRITE_BYTES;
+    }
+
+    /** The same for a write that this shard coordinates. */
+    public void coordinatedWrite(long bytes) {
+        clientWrote(bytes);
+        coordinatedBytes += bytes + WRITE_BYTES;
     }
 
     /** This shard serves another node's read, or its request for a strong key. */
@@ -132,6 +140,19 @@ public final class BackgroundBudget {
      */
     public long spendOnWrite(long bytes) {
         hasBacklog = true;
+        return chargeWrite(bytes);
+    }
+
+    /**
+     * The same for sending a hint. The hints for a node are spread over the others, so each sender
+     * has to outrun only the writes that it coordinates, not all that it stores.
+     */
+    public long spendOnHint(long bytes) {
+        hasSentHints = true;
+        return chargeWrite(bytes);
+    }
+
+    private long chargeWrite(long bytes) {
         long waitNanos = spend(isFixed ? bytes : bytes + WRITE_BYTES);
         return waitNanos == 0 ? 0 : Math.max(MIN_WAIT_NANOS, waitNanos);
     }
@@ -217,10 +238,12 @@ public final class BackgroundBudget {
         }
         requests = 0;
         clientWriteBytes = 0;
+        coordinatedBytes = 0;
         hasServedPeer = false;
         spentBytes = 0;
         hasWaited = false;
         hasBacklog = false;
+        hasSentHints = false;
     }
 
     private double nextRate(double seconds) {
@@ -231,9 +254,13 @@ public final class BackgroundBudget {
         double spent = spentBytes / seconds;
         // A rate that was not used up has not been tested against latency.
         double tested = hasWaited ? bytesPerSecond : Math.min(bytesPerSecond, spent);
+        boolean isCatchingUp = hasBacklog || hasSentHints;
         double wanted =
-                latency.hasRisen(spent <= usual) ? tested / 2 : Math.max(usual, tested * GROWTH);
-        double least = hasBacklog ? Math.max(usual, LEAD * clientWriteBytes / seconds) : floor;
+                latency.hasRisen(spent <= usual, isCatchingUp)
+                        ? tested / 2
+                        : Math.max(usual, tested * GROWTH);
+        long bytesToOutrun = hasBacklog ? clientWriteBytes : coordinatedBytes;
+        double least = isCatchingUp ? Math.max(usual, LEAD * bytesToOutrun / seconds) : floor;
         return Math.max(
                 least, requests == 0 ? Math.min(wanted, REPLICA_CEILING_BYTES_PER_SECOND) : wanted);
     }

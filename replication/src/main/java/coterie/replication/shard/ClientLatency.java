@@ -2,7 +2,10 @@ package coterie.replication.shard;
 
 import java.util.Arrays;
 
-/** Compares the 99th percentile of one shard's recent requests with its value without repair. */
+/**
+ * Compares the latency of one shard's recent requests with its value without repair. It watches the
+ * median as well as the 99th percentile, because a disk's long tail can hide a saturated CPU.
+ */
 final class ClientLatency {
 
     /** Fewer requests say little about a 99th percentile. */
@@ -14,6 +17,12 @@ final class ClientLatency {
     /** The weight of a quiet period in the baseline. */
     private static final double SMOOTHING = 0.2;
 
+    /** Limits how far one stall raises the baseline. */
+    private static final double MAX_RISE = 1.1;
+
+    /** With a backlog, even a quiet period may show the queues that repair has caused. */
+    private static final double MAX_RISE_WITH_BACKLOG = 1.01;
+
     private static final int BUCKETS = 256;
 
     /** Buckets for each doubling of the time. */
@@ -21,7 +30,8 @@ final class ClientLatency {
 
     private final int[] requests = new int[BUCKETS];
     private int count;
-    private double baselineNanos = Double.NaN;
+    private final Percentile median = new Percentile(50);
+    private final Percentile tail = new Percentile(99);
 
     void add(long nanos) {
         requests[bucketOf(nanos)]++;
@@ -33,27 +43,45 @@ final class ClientLatency {
      * towards the next verdict.
      *
      * @param isQuiet whether there was hardly any background work, so that they show the baseline
+     * @param hasBacklog whether records were waiting to be repaired
      */
-    boolean hasRisen(boolean isQuiet) {
+    boolean hasRisen(boolean isQuiet, boolean hasBacklog) {
         if (count < MIN_REQUESTS) {
             return false;
         }
-        double p99 = percentile();
+        double maxRise = hasBacklog ? MAX_RISE_WITH_BACKLOG : MAX_RISE;
+        boolean hasMedianRisen = median.hasRisen(isQuiet, maxRise);
+        boolean hasTailRisen = tail.hasRisen(isQuiet, maxRise);
         Arrays.fill(requests, 0);
         count = 0;
-        if (Double.isNaN(baselineNanos)) {
-            baselineNanos = p99;
-            return !isQuiet;
-        }
-        boolean hasRisen = p99 > baselineNanos * TOLERATED_FACTOR + TOLERATED_NANOS;
-        if (isQuiet || p99 < baselineNanos) {
-            baselineNanos += SMOOTHING * (p99 - baselineNanos);
-        }
-        return hasRisen;
+        return hasMedianRisen || hasTailRisen;
     }
 
-    private double percentile() {
-        long above = count / 100;
+    private final class Percentile {
+        private final int percent;
+        private double baselineNanos = Double.NaN;
+
+        Percentile(int percent) {
+            this.percent = percent;
+        }
+
+        boolean hasRisen(boolean isQuiet, double maxRise) {
+            double nanos = nanosAt(percent);
+            if (Double.isNaN(baselineNanos)) {
+                baselineNanos = nanos;
+                return !isQuiet;
+            }
+            boolean hasRisen = nanos > baselineNanos * TOLERATED_FACTOR + TOLERATED_NANOS;
+            if (isQuiet || nanos < baselineNanos) {
+                double smoothed = baselineNanos + SMOOTHING * (nanos - baselineNanos);
+                baselineNanos = Math.min(smoothed, baselineNanos * maxRise);
+            }
+            return hasRisen;
+        }
+    }
+
+    private double nanosAt(int percent) {
+        long above = count * (100L - percent) / 100;
         for (int bucket = BUCKETS - 1; bucket > 0; bucket--) {
             above -= requests[bucket];
             if (above < 0) {

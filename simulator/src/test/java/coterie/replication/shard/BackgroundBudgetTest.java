@@ -117,6 +117,55 @@ class BackgroundBudgetTest {
     }
 
     @Test
+    void latencyThatABacklogCausesDoesNotSoonCountAsNormal() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
+        second(budget, 2 * MILLIS);
+        for (int i = 0; i < 60; i++) {
+            budget.spendOnWrite(budget.bytesPerSecond() * 9 / 10);
+            second(budget, 20 * MILLIS);
+            assertThat(budget.bytesPerSecond()).isEqualTo(USUAL);
+        }
+
+        // A lasting change in the clients' load must not slow a long transfer for good.
+        for (int i = 0; i < 300; i++) {
+            budget.spendOnWrite(budget.bytesPerSecond() * 9 / 10);
+            second(budget, 20 * MILLIS);
+        }
+        assertThat(budget.bytesPerSecond()).isGreaterThan(8 * USUAL);
+    }
+
+    @Test
+    void aLongTailDoesNotHideARisingMedian() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
+        for (long median : new long[] {2 * MILLIS, 40 * MILLIS}) {
+            for (int i = 0; i < REQUESTS / 20; i++) {
+                budget.requestTook(100 * MILLIS);
+            }
+            busySecond(budget, median);
+        }
+        assertThat(budget.bytesPerSecond()).isLessThan(USUAL);
+    }
+
+    @Test
+    void hintsAreSentFasterThanTheShardCoordinatesWrites() {
+        BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
+        second(budget, 2 * MILLIS);
+        int coordinated = 5_000;
+        int sent = 0;
+        for (int second = 0; second < 20; second++) {
+            for (int i = 0; i < coordinated; i++) {
+                budget.coordinatedWrite(1_024);
+                budget.clientWrote(1_024);
+                budget.requestTook(900 * MILLIS);
+            }
+            for (long end = time.nanos() + SECOND; time.nanos() < end; sent++) {
+                time.advance(budget.spendOnHint(1_024));
+            }
+        }
+        assertThat(sent).isBetween(22 * coordinated, 26 * coordinated);
+    }
+
+    @Test
     void aFewRequestsSayNothing() {
         BackgroundBudget budget = new BackgroundBudget(clock, 0, 1);
         second(budget, 2 * MILLIS);
@@ -141,7 +190,7 @@ class BackgroundBudgetTest {
             }
         }
         assertThat(budget.isBusy()).isTrue();
-        assertThat(delivered).isBetween(20 * writesPerSecond * 5 / 4, 20 * writesPerSecond * 2);
+        assertThat(delivered).isBetween(22 * writesPerSecond, 26 * writesPerSecond);
     }
 
     @Test
