@@ -136,7 +136,7 @@ public final class LocalCluster {
             inParallel(
                     List.copyOf(running.values()),
                     server -> {
-                        server.awaitReady();
+                        server.awaitReady(identities.keySet());
                         return server;
                     });
         } catch (StartException | InterruptedException e) {

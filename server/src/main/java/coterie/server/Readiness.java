@@ -5,9 +5,12 @@ import coterie.replication.Node;
 import coterie.replication.vertx.PeerStatus;
 import coterie.replication.vertx.PeerTransport;
 import coterie.replication.vertx.RejectionReason;
+import coterie.ring.NodeId;
+import coterie.server.StartupProgress.Contact;
 import coterie.storage.version.Value;
 import java.time.Duration;
 import java.util.List;
+import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -15,19 +18,11 @@ import org.jspecify.annotations.Nullable;
  * admitted the node, the node is verified to lack no earlier writes, and it can serve strict
  * requests.
  *
- * <p>Each wait has a timeout, because an isolated node serves what it can. However, a node never
- * serves if it is rejected as a non-member or as the second process of a member.
+ * <p>Each wait has a {@linkplain StartupProgress timeout}, because an isolated node serves what it
+ * can. However, a node never serves if it is rejected as a non-member or as the second process of a
+ * member.
  */
 final class Readiness {
-
-    /** How long it waits for members that may yet be reached. */
-    static final Duration TIMEOUT = Duration.ofSeconds(5);
-
-    /** How long it waits for a member whose address answered that nobody is there. */
-    static final Duration ABSENT_TIMEOUT = Duration.ofSeconds(1);
-
-    /** How long it waits for a lease on the ring where a majority of the members lets it in. */
-    static final Duration LEASE_TIMEOUT = Duration.ofSeconds(15);
 
     /**
      * How long others may take it for a second process of its name: longer than they take to notice
@@ -42,7 +37,6 @@ final class Readiness {
     private final ReadinessGate gate;
     private final RemovalWatcher farewells;
     private final boolean bootstraps;
-    private final long startedNanos = System.nanoTime();
 
     /**
      * @param bootstraps whether the node founds a cluster with this start
@@ -63,19 +57,22 @@ final class Readiness {
     /**
      * Waits until the node may take requests, and lets them in.
      *
+     * @param running members that are known to be running
      * @return whether it does; it does not where it turned out to be no member
      */
-    boolean await() throws InterruptedException {
-        while (!gate.isClosedForGood()) {
+    boolean await(Set<NodeId> running) throws InterruptedException {
+        long startedNanos = System.nanoTime();
+        while (!gate.isOpen() && !gate.isClosedForGood()) {
+            long waitedNanos = System.nanoTime() - startedNanos;
             List<PeerStatus> peers = transport.peers();
             PeerStatus rejects = rejecting(peers);
             if (rejects != null) {
                 gate.stayClosed("the node is starting: " + rejects.rejectionDetail());
                 if (rejects.rejection() == RejectionReason.RUNS_TWICE
-                        && hasWaited(DUPLICATE_TIMEOUT)) {
+                        && waitedNanos >= DUPLICATE_TIMEOUT.toNanos()) {
                     farewells.runsTwice(rejects.id(), rejects.rejectionDetail());
                 }
-            } else if (canServe(peers)) {
+            } else if (waitedNanos >= progress(peers, running).timeout().toNanos()) {
                 gate.open();
                 break;
             }
@@ -106,27 +103,29 @@ final class Readiness {
         return null;
     }
 
-    private boolean hasWaited(Duration timeout) {
-        return System.nanoTime() - startedNanos >= timeout.toNanos();
+    private StartupProgress progress(List<PeerStatus> peers, Set<NodeId> running) {
+        long now = transport.shards().getFirst().environment().nanos();
+        return new StartupProgress(
+                peers.stream().map(peer -> contact(peer, running)).toList(),
+                node.mayServeStrict(now),
+                node.hasLease(now) && hasAllFeatures(),
+                node.isVerified());
     }
 
-    private boolean canServe(List<PeerStatus> peers) {
-        long connected = peers.stream().filter(PeerStatus::connected).count();
-        boolean all = connected == peers.size();
-        boolean known = peers.stream().allMatch(peer -> peer.connected() || peer.tried());
-        boolean isMajority = 2 * (connected + 1) > peers.size() + 1;
-        long now = transport.shards().getFirst().environment().nanos();
-        // A fresh node knows that it has forgotten nothing once it has asked all others. It has no
-        // lease before the cluster has begun to agree, which takes all founders, nor needs one.
-        boolean isComplete = all && node.hasLease(now) && node.isVerified() && mayExpireValues();
-        boolean lacksAbsentAlone =
-                known && !all && node.mayServeStrict(now) && hasWaited(ABSENT_TIMEOUT);
-        boolean waitsForLease = isMajority && !node.mayServeStrict(now);
-        return isComplete || lacksAbsentAlone || hasWaited(waitsForLease ? LEASE_TIMEOUT : TIMEOUT);
+    private static Contact contact(PeerStatus peer, Set<NodeId> running) {
+        if (peer.connected()) {
+            return Contact.CONNECTED;
+        }
+        if (running.contains(peer.id())) {
+            return Contact.EXPECTED;
+        }
+        return peer.tried() ? Contact.ABSENT : Contact.UNTRIED;
     }
 
     /** True also while the upgrade cannot become final, because waiting would not help then. */
-    private boolean mayExpireValues() {
-        return node.clusterMillis() != Value.NO_TIME || !node.mayUseNewestFormat(List.of());
+    private boolean hasAllFeatures() {
+        // A lease can bring the cluster time before this node has learned of the upgrade.
+        return (node.clusterMillis() != Value.NO_TIME && node.agreed().isUpgraded())
+                || !node.mayUseNewestFormat(List.of());
     }
 }

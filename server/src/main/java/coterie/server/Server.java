@@ -35,6 +35,7 @@ import java.security.SecureRandom;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -306,7 +307,12 @@ public final class Server {
      * @return whether it does; it does not where it turned out to be no member
      */
     public boolean awaitReady() throws InterruptedException {
-        return readiness.await();
+        return awaitReady(Set.of());
+    }
+
+    /** The same, without taking any of these running members to be absent. */
+    boolean awaitReady(Set<NodeId> running) throws InterruptedException {
+        return readiness.await(running);
     }
 
     /** Who the node is. */

@@ -1,0 +1,52 @@
+package coterie.server;
+
+import java.time.Duration;
+import java.util.Collections;
+import java.util.List;
+
+/**
+ * What a starting node has achieved, which determines how long it waits for the rest.
+ *
+ * @param peers the contact with each other member
+ * @param mayServeStrict whether it has a lease, or is a founder that does not need one yet
+ * @param hasAgreed whether it has a lease, and all the features that the members support
+ * @param isVerified whether its peers have confirmed that it lacks no earlier writes
+ */
+record StartupProgress(
+        List<Contact> peers, boolean mayServeStrict, boolean hasAgreed, boolean isVerified) {
+
+    private static final Duration ABSENT_TIMEOUT = Duration.ofSeconds(1);
+    private static final Duration TIMEOUT = Duration.ofSeconds(5);
+
+    /** Consensus takes an election and several syncs, but enough members are there to reach it. */
+    private static final Duration CONSENSUS_TIMEOUT = Duration.ofSeconds(15);
+
+    enum Contact {
+        CONNECTED,
+        /** Not connected, but known to be running. */
+        EXPECTED,
+        /** A connection attempt has failed. */
+        ABSENT,
+        UNTRIED
+    }
+
+    /** The total wait after which the node accepts requests in this state. */
+    Duration timeout() {
+        int connected = count(Contact.CONNECTED);
+        int running = connected + count(Contact.EXPECTED);
+        if (connected == peers.size() && hasAgreed) {
+            return isVerified ? Duration.ZERO : TIMEOUT;
+        }
+        boolean isMajority = 2 * (running + 1) > peers.size() + 1;
+        // A new cluster needs all its founders for its first decision, and a majority afterwards.
+        if (running == peers.size() || (isMajority && !mayServeStrict)) {
+            return CONSENSUS_TIMEOUT;
+        }
+        boolean lacksOnlyAbsent = connected + count(Contact.ABSENT) == peers.size();
+        return lacksOnlyAbsent && mayServeStrict ? ABSENT_TIMEOUT : TIMEOUT;
+    }
+
+    private int count(Contact contact) {
+        return Collections.frequency(peers, contact);
+    }
+}
