@@ -84,7 +84,7 @@ public final class LoadReport {
         out.println();
         latencies.text(
                 byKind(summaries).filter(row -> has(row.source(), row.kind())).toList(), out);
-        failures("", out);
+        summaries.forEach(row -> row.printFailures("", out));
     }
 
     public void markdown(PrintWriter out) {
@@ -101,18 +101,7 @@ public final class LoadReport {
                 .column("read p50, p99, p99.9 ms", row -> latencies(row, Kind.READ))
                 .column("write p50, p99, p99.9 ms", row -> latencies(row, Kind.WRITE))
                 .markdown(summaries, out);
-        failures("- ", out);
-    }
-
-    private void failures(String prefix, PrintWriter out) {
-        for (VariantSummary row : summaries) {
-            row.failures()
-                    .forEach((kind, times) ->
-                            out.print(
-                                    format(
-                                            "%n%sfailures of %s: %,d × %s%n",
-                                            prefix, row.name(), times, kind)));
-        }
+        summaries.forEach(row -> row.printFailures("- ", out));
     }
 
     /** Prints a line for each run and kind of operation. */

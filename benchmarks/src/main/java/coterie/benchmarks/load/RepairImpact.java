@@ -55,6 +55,7 @@ record RepairImpact(List<Run> runs) {
 
     /** Prints the medians and ratios of each kind of work. */
     void print(PrintWriter out) {
+        List<RepairWork> works = runs.stream().map(Run::work).distinct().sorted().toList();
         ResultTable<RepairWork> table =
                 new ResultTable<RepairWork>().column("while", -13, "%s", work -> work);
         compare(table, "ops/s", "%,.0f", RunResult::throughput);
@@ -75,7 +76,12 @@ record RepairImpact(List<Run> runs) {
                         9,
                         "%,d",
                         work -> of(work).sum(run -> run.result().tally().failed()))
-                .text(runs.stream().map(Run::work).distinct().sorted().toList(), out);
+                .text(works, out);
+        for (RepairWork work : works) {
+            VariantSummary summary = new VariantSummary(work.toString(), 0);
+            of(work).results().forEach(run -> summary.add(run.result()));
+            summary.printFailures("", out);
+        }
     }
 
     /** Adds two columns: the median of a figure, and its ratio to the quiet runs. */

@@ -2,8 +2,10 @@ package coterie.benchmarks.load;
 
 import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.harness.Runs;
+import java.io.PrintWriter;
 import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.Function;
@@ -73,6 +75,19 @@ public final class VariantSummary extends Runs<RunResult> {
             run.tally().failures().forEach((kind, times) -> sum.merge(kind, times, Long::sum));
         }
         return sum;
+    }
+
+    /** Prints a line for each kind of failure. */
+    void printFailures(String prefix, PrintWriter out) {
+        failures()
+                .forEach((kind, times) ->
+                        out.printf(
+                                Locale.ROOT,
+                                "%n%sfailures of %s: %,d × %s%n",
+                                prefix,
+                                name,
+                                times,
+                                kind));
     }
 
     /** The number of failures in all runs. */

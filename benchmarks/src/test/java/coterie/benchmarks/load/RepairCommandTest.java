@@ -7,6 +7,8 @@ import coterie.benchmarks.charts.MeasuredValue;
 import coterie.benchmarks.harness.CommandRunner;
 import coterie.benchmarks.harness.Ports;
 import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -97,6 +99,20 @@ class RepairCommandTest {
         MeasuredValue noise = disturbed.ratio(RepairWork.QUIET, RunResult::serverMicros);
         assertThat(noise.value()).isCloseTo(2, within(1e-9));
         assertThat(noise.low()).isCloseTo(0.5, within(1e-9));
+    }
+
+    @Test
+    void failuresAreListedByKind() {
+        RepairImpact.Run refill = of(RepairWork.REFILL, 30);
+        refill.result().tally().failed("no answer");
+        StringWriter text = new StringWriter();
+
+        new RepairImpact(List.of(of(RepairWork.QUIET, 10), refill, of(RepairWork.QUIET, 10)))
+                .print(new PrintWriter(text));
+
+        assertThat(text.toString())
+                .contains("failures of refill: 1 × no answer")
+                .doesNotContain("failures of quiet");
     }
 
     private static RepairImpact.Run of(RepairWork work, double micros) {
