@@ -8,7 +8,7 @@ import java.util.List;
  * What a starting node has achieved, which determines how long it waits for the rest.
  *
  * @param peers the contact with each other member
- * @param mayServeStrict whether it has a lease, or is a founder that does not need one yet
+ * @param mayServeStrict whether it has a lease, or is bootstrapping and does not need one yet
  * @param hasAgreed whether it has a lease, and all the features that the members support
  * @param isVerified whether its peers have confirmed that it lacks no earlier writes
  */
@@ -38,7 +38,7 @@ record StartupProgress(
             return isVerified ? Duration.ZERO : TIMEOUT;
         }
         boolean isMajority = 2 * (running + 1) > peers.size() + 1;
-        // A new cluster needs all its founders for its first decision, and a majority afterwards.
+        // The first decision needs all initial members. Later decisions need a majority.
         if (running == peers.size() || (isMajority && !mayServeStrict)) {
             return CONSENSUS_TIMEOUT;
         }

@@ -13,9 +13,9 @@ class StartupProgressTest {
     @CsvSource({
         "complete,                     CONNECTED, CONNECTED, true,  true,  true,  0",
         "being refilled,               CONNECTED, CONNECTED, true,  true,  false, 5",
-        "founders before consensus,    CONNECTED, CONNECTED, true,  false, true,  15",
-        "founders in one process,      EXPECTED,  EXPECTED,  true,  false, false, 15",
-        "the first founder,            ABSENT,    ABSENT,    true,  false, false, 1",
+        "bootstrap before consensus,   CONNECTED, CONNECTED, true,  false, true,  15",
+        "bootstrap in one process,     EXPECTED,  EXPECTED,  true,  false, false, 15",
+        "the first initial member,     ABSENT,    ABSENT,    true,  false, false, 1",
         "a member is down,             CONNECTED, ABSENT,    true,  true,  true,  1",
         "a member does not respond,    CONNECTED, UNTRIED,   true,  true,  true,  5",
         "a majority without a lease,   CONNECTED, ABSENT,    false, false, true,  15",

@@ -105,7 +105,7 @@ public final class RepairCommand extends BenchmarkCommand {
             if (!session.load(progress)) {
                 return fail("some keys could not be loaded");
             }
-            new RepairImpact(session.measure(progress)).print(out());
+            new RepairImpact(session.measure(progress)).print(out(), err());
             return 0;
         } catch (IOException e) {
             return fail("the cluster failed: " + e.getMessage());

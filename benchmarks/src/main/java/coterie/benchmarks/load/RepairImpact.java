@@ -53,8 +53,8 @@ record RepairImpact(List<Run> runs) {
         return figure.applyAsDouble(run.result());
     }
 
-    /** Prints the medians and ratios of each kind of work. */
-    void print(PrintWriter out) {
+    /** Prints the medians and ratios of each kind of work, and its failures to {@code err}. */
+    void print(PrintWriter out, PrintWriter err) {
         List<RepairWork> works = runs.stream().map(Run::work).distinct().sorted().toList();
         ResultTable<RepairWork> table =
                 new ResultTable<RepairWork>().column("while", -13, "%s", work -> work);
@@ -80,7 +80,7 @@ record RepairImpact(List<Run> runs) {
         for (RepairWork work : works) {
             VariantSummary summary = new VariantSummary(work.toString(), 0);
             of(work).results().forEach(run -> summary.add(run.result()));
-            summary.printFailures("", out);
+            summary.printFailures("", err);
         }
     }
 

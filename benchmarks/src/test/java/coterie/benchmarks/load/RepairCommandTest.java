@@ -102,15 +102,17 @@ class RepairCommandTest {
     }
 
     @Test
-    void failuresAreListedByKind() {
+    void failuresAreListedByKindOnStandardError() {
         RepairImpact.Run refill = of(RepairWork.REFILL, 30);
         refill.result().tally().failed("no answer");
-        StringWriter text = new StringWriter();
+        StringWriter out = new StringWriter();
+        StringWriter err = new StringWriter();
 
         new RepairImpact(List.of(of(RepairWork.QUIET, 10), refill, of(RepairWork.QUIET, 10)))
-                .print(new PrintWriter(text));
+                .print(new PrintWriter(out), new PrintWriter(err));
 
-        assertThat(text.toString())
+        assertThat(out.toString()).doesNotContain("no answer");
+        assertThat(err.toString())
                 .contains("failures of refill: 1 × no answer")
                 .doesNotContain("failures of quiet");
     }
