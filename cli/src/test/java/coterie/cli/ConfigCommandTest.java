@@ -119,7 +119,7 @@ class ConfigCommandTest {
         try (DataDirectory upgraded =
                 DataDirectory.open(
                         directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))) {
-            upgraded.finishUpgrade();
+            upgraded.raiseFormat(3);
         }
         Ended old = run("check", node);
         assertThat(old.status()).isZero();

@@ -2,6 +2,7 @@ package coterie.dynamodb;
 
 import coterie.dynamodb.store.Cluster;
 import coterie.replication.Node;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Key;
@@ -22,8 +23,8 @@ record NodeCluster(Node node) implements Cluster {
     }
 
     @Override
-    public boolean isUpgraded() {
-        return node.agreed().isUpgraded();
+    public boolean supports(ClusterVersion version) {
+        return node.agreed().supports(version);
     }
 
     @Override
@@ -33,7 +34,7 @@ record NodeCluster(Node node) implements Cluster {
 
     @Override
     public boolean isFirstPrimary(Key key) {
-        if (!node.agreed().strong().areInUse() || !node.agreed().strong().areAgreed()) {
+        if (!node.agreed().strong().areInUse() || !node.agreed().strong().hasCopies()) {
             return false;
         }
         List<NodeId> primaries =

@@ -7,6 +7,7 @@ import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.store.Cluster;
 import coterie.dynamodb.store.Loop;
 import coterie.dynamodb.value.DynamoJson;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Grant.Role;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.shard.BackgroundBudget;
@@ -31,7 +32,7 @@ final class IdealCluster {
     final VirtualTime time = new VirtualTime();
     final IdealKeys keys = new IdealKeys(time);
     BiPredicate<Role, String> isAllowed = (_, _) -> true;
-    boolean isUpgraded = true;
+    ClusterVersion version = ClusterVersion.LATEST;
     int jobRunners = 2;
     private final List<DynamoDb> nodes = new ArrayList<>();
     private final List<FakeEnvironment> environments = new ArrayList<>();
@@ -65,8 +66,8 @@ final class IdealCluster {
         }
 
         @Override
-        public boolean isUpgraded() {
-            return all.isUpgraded;
+        public boolean supports(ClusterVersion version) {
+            return all.version.isAtLeast(version);
         }
 
         @Override

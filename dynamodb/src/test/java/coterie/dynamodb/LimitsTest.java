@@ -9,6 +9,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import com.fasterxml.jackson.databind.node.TextNode;
 import coterie.dynamodb.value.DynamoJson;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Grant.Role;
 import java.util.ArrayList;
 import java.util.List;
@@ -281,7 +282,7 @@ class LimitsTest {
 
     @Test
     void nothingIsServedBeforeTheUpgradeIsFinal() {
-        cluster.isUpgraded = false;
+        cluster.version = ClusterVersion.V0_2;
         assertThat(cluster.call("CreateTable", Requests.table("early")).toString())
                 .contains("InternalServerError", "upgrade.hold");
     }

@@ -1,6 +1,7 @@
 package coterie.http;
 
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.CommandResult;
 import coterie.replication.api.GetRequest;
@@ -263,7 +264,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     @Override
-    public boolean mayUseNewestFormat(List<NodeId> dead) {
+    public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
         return dead.containsAll(oldMembers);
     }
 

@@ -1,6 +1,7 @@
 package coterie.replication;
 
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.Failure;
@@ -234,8 +235,8 @@ public final class Node
     }
 
     @Override
-    public boolean mayUseNewestFormat(List<NodeId> dead) {
-        return metadataLog == null || metadataLog.mayUseNewestFormat(dead);
+    public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
+        return metadataLog == null || metadataLog.allSupport(version, dead);
     }
 
     @Override
@@ -297,11 +298,11 @@ public final class Node
     }
 
     private boolean admitsCollections(Consumer<? super Failure> rejected) {
-        boolean isUpgraded = agreed().isUpgraded();
-        if (!isUpgraded) {
+        boolean isSupported = agreed().supports(ClusterVersion.V0_3);
+        if (!isSupported) {
             first.post(() -> rejected.accept(Failure.NotReady.NO_COLLECTIONS));
         }
-        return isUpgraded;
+        return isSupported;
     }
 
     private Shard shardOf(RangeRequest request) {

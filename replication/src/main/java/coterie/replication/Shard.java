@@ -96,7 +96,7 @@ public final class Shard {
         tombstones.start();
         scrub.start();
         transfers.start();
-        expiry.startIfUpgraded();
+        expiry.startIfSupported();
         indexer.reconcile();
     }
 
@@ -117,7 +117,7 @@ public final class Shard {
             fence.ringChanged();
             hintDelivery.ringChanged();
         }
-        expiry.startIfUpgraded();
+        expiry.startIfSupported();
         indexer.reconcile();
     }
 

@@ -156,13 +156,8 @@ final class LmdbStorage implements Storage {
     }
 
     @Override
-    public void finishUpgrade() throws IOException {
-        directory.finishUpgrade();
-    }
-
-    @Override
-    public void useNewestFormat() throws IOException {
-        directory.useNewestFormat();
+    public void raiseFormat(int format) throws IOException {
+        directory.raiseFormat(format);
     }
 
     @Override

@@ -4,6 +4,7 @@ import coterie.config.FileProblem;
 import coterie.config.NodeIdentity;
 import coterie.consensus.Snapshot;
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.agreed.MemberAddress;
 import coterie.replication.agreed.MetadataCodec;
@@ -13,7 +14,6 @@ import coterie.replication.cluster.MetadataLog;
 import coterie.replication.cluster.MetadataLogListener;
 import coterie.replication.cluster.StartupProposals;
 import coterie.replication.paxos.PaxosLog;
-import coterie.replication.vertx.PeerStatus;
 import coterie.replication.vertx.PeerTransport;
 import coterie.replication.vertx.ShardLoop;
 import coterie.ring.ClusterId;
@@ -37,7 +37,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.Consumer;
-import java.util.function.Predicate;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -128,12 +127,7 @@ final class MetadataLogService implements MetadataLogListener {
 
     /** Makes versions that cannot read this state reject the data directory. It may sync. */
     private void label(ClusterMetadata state) throws IOException {
-        int format = MetadataCodec.formatOf(state);
-        if (format == MetadataCodec.NEWEST_STATE_FORMAT) {
-            storage.useNewestFormat();
-        } else if (format > MetadataCodec.STATE_FORMAT) {
-            storage.finishUpgrade();
-        }
+        storage.raiseFormat(state.version().directoryFormat());
     }
 
     /** Gives all that is agreed on, on the first loop. */
@@ -152,7 +146,7 @@ final class MetadataLogService implements MetadataLogListener {
                 metadataLog,
                 loop.environment(),
                 copies,
-                () -> allPeers(PeerStatus::knowsDisks));
+                () -> allSupport(ClusterVersion.V0_2, List.of()));
     }
 
     /** What is agreed on, as far as this node knows. */
@@ -171,13 +165,9 @@ final class MetadataLogService implements MetadataLogListener {
         loop.mailbox()
                 .post(() -> {
                     proposals.address(own);
-                    proposals.clusterId(id, () -> allPeers(PeerStatus::knowsOwnIds));
+                    proposals.clusterId(id, () -> allSupport(ClusterVersion.V0_2, List.of()));
                     proposals.zone(zone);
                 });
-    }
-
-    private boolean allPeers(Predicate<PeerStatus> supports) {
-        return !holdsUpgrade && transport.peers().stream().allMatch(supports);
     }
 
     void abandon() {
@@ -186,9 +176,7 @@ final class MetadataLogService implements MetadataLogListener {
 
     @Override
     public void agreed(ClusterMetadata state) {
-        if (MetadataCodec.formatOf(state) == MetadataCodec.NEWEST_STATE_FORMAT) {
-            transport.useNewestFormat();
-        }
+        transport.requireVersion(state.version());
         followMembers(state);
     }
 
@@ -229,9 +217,12 @@ final class MetadataLogService implements MetadataLogListener {
     }
 
     @Override
-    public boolean allSupportNewestFormat(List<NodeId> dead) {
-        return allPeers(peer ->
-                peer.knowsNewestFormat() || (dead.contains(peer.id()) && !peer.connected()));
+    public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
+        return !holdsUpgrade
+                && transport.peers().stream()
+                        .allMatch(peer ->
+                                peer.acceptedVersion().isAtLeast(version)
+                                        || (dead.contains(peer.id()) && !peer.connected()));
     }
 
     @Override

@@ -2,6 +2,7 @@ package coterie.server;
 
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.vertx.PeerStatus;
 import coterie.replication.vertx.PeerTransport;
 import coterie.replication.vertx.RejectionReason;
@@ -9,6 +10,7 @@ import coterie.ring.NodeId;
 import coterie.server.StartupProgress.Contact;
 import coterie.storage.version.Value;
 import java.time.Duration;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -125,7 +127,14 @@ final class Readiness {
     /** True also while the upgrade cannot become final, because waiting would not help then. */
     private boolean hasAllFeatures() {
         // A lease can bring the cluster time before this node has learned of the upgrade.
-        return (node.clusterMillis() != Value.NO_TIME && node.agreed().isUpgraded())
-                || !node.mayUseNewestFormat(List.of());
+        boolean awaitsUpgrade =
+                Arrays.stream(ClusterVersion.values())
+                        .anyMatch(version ->
+                                !node.agreed().supports(version)
+                                        && node.allSupport(version, List.of()));
+        boolean awaitsTime =
+                node.clusterMillis() == Value.NO_TIME
+                        && node.agreed().supports(ClusterVersion.V0_3);
+        return !awaitsUpgrade && !awaitsTime;
     }
 }

@@ -143,7 +143,8 @@ public final class Restore {
                                 id,
                                 was.strong(),
                                 was.credentials(),
-                                was.lease())
+                                was.lease(),
+                                was.version())
                         .apply(new Command.NewGeneration(epoch))
                         .state();
         write(

@@ -26,11 +26,8 @@ interface Storage {
     /** The file for where this node was found at its last start. */
     DurableFile address();
 
-    /** From now on version 0.1.0 rejects the directory. */
-    void finishUpgrade() throws IOException;
-
-    /** From now on version 0.2.0 rejects it, too. */
-    void useNewestFormat() throws IOException;
+    /** See {@link coterie.storage.lmdb.DataDirectory#raiseFormat}. */
+    void raiseFormat(int format) throws IOException;
 
     /** The file for when this node last forgot a deletion. */
     DurableFile collected();

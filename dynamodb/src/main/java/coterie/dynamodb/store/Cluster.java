@@ -1,5 +1,6 @@
 package coterie.dynamodb.store;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Key;
@@ -11,8 +12,8 @@ public interface Cluster {
 
     Partitioner partitioner();
 
-    /** Whether every member runs a version that has collections. */
-    boolean isUpgraded();
+    /** Whether the features and formats of a version may be used. */
+    boolean supports(ClusterVersion version);
 
     /** The cluster time, or {@link Value#NO_TIME} until the node has received it. */
     long clusterMillis();

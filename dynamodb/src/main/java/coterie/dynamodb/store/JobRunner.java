@@ -4,6 +4,7 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import coterie.dynamodb.table.Table;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.StrongOutcome.Found;
@@ -60,7 +61,7 @@ public final class JobRunner {
 
     private void poll() {
         hasAdvanced = false;
-        if (!loop.cluster.isUpgraded() || !loop.cluster.isFirstPrimary(Job.ALL)) {
+        if (!loop.cluster.supports(ClusterVersion.V0_3) || !loop.cluster.isFirstPrimary(Job.ALL)) {
             schedule();
             return;
         }

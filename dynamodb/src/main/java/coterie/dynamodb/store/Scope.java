@@ -5,6 +5,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
@@ -109,9 +110,8 @@ public final class Scope {
     /** A new cluster needs a moment to agree on its version. */
     public CompletableFuture<Void> awaitUpgrade() {
         return await(
-                loop.cluster::isUpgraded,
-                "the DynamoDB API is available once the upgrade is final: every member"
-                        + " must run this version without upgrade.hold");
+                () -> loop.cluster.supports(ClusterVersion.V0_3),
+                Failure.NotReady.untilUpgrade("the DynamoDB API").reason());
     }
 
     /** Waits for cluster time, if the caller needs it. */

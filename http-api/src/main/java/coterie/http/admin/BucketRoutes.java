@@ -12,6 +12,8 @@ import coterie.http.edge.KeyPath;
 import coterie.http.edge.Problem;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.VersionGate;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.BucketProperties.Conflict;
@@ -117,7 +119,7 @@ public final class BucketRoutes {
             throw RequestRejectedException.badRequest(
                     "forget is '" + new String(given, UTF_8) + "', but must be earlier-n");
         }
-        return given != null && cluster.agreed().strong().areAgreed();
+        return given != null && cluster.agreed().supports(ClusterVersion.V0_2);
     }
 
     /**
@@ -128,8 +130,8 @@ public final class BucketRoutes {
         boolean forgets = forgets(target);
         String bucket = bucket(target);
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        Expiry.requireUpgradeForName(cluster, bucket);
-        boolean isSupported = proposals.mayUseNewestFormat(List.of());
+        VersionGate.requireForName(cluster, bucket);
+        boolean isSupported = proposals.allSupport(ClusterVersion.V0_3, List.of());
         if (!isSupported && !cluster.agreed().buckets().containsKey(bucket)) {
             exchange.end(204);
             return;
@@ -142,10 +144,12 @@ public final class BucketRoutes {
     }
 
     private void set(HttpExchange exchange, Command.SetBucket command, long timeoutNanos) {
-        Expiry.requireUpgradeForName(cluster, command.bucket());
-        if (command.properties().needsUpgrade()) {
-            Expiry.requireUpgrade(
-                    cluster, command.properties().ttlMillis() != 0 ? "expiry" : "a change feed");
+        VersionGate.requireForName(cluster, command.bucket());
+        if (command.properties().isExtended()) {
+            VersionGate.require(
+                    cluster,
+                    ClusterVersion.V0_3,
+                    command.properties().ttlMillis() != 0 ? "expiry" : "a change feed");
         }
         proposals.propose(
                 exchange,

@@ -12,6 +12,7 @@ import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.CommandResult;
 import coterie.replication.cluster.ClusterView;
@@ -160,7 +161,7 @@ public final class MemberRoutes {
     }
 
     private void requireSupport(List<NodeId> ids, List<NodeId> dead) {
-        if (ids.size() > 1 && !proposals.mayUseNewestFormat(dead)) {
+        if (ids.size() > 1 && !proposals.allSupport(ClusterVersion.V0_3, dead)) {
             throw new RequestRejectedException(
                     Problem.notReady(
                             "a change of several members requires every remaining member to be"

@@ -4,6 +4,7 @@ import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
@@ -61,7 +62,8 @@ public final class MetadataProposer {
             String subject,
             Consumer<ClusterMetadata> agreed) {
         long leftNanos = timeoutNanos - PAUSE.toNanos();
-        if (cluster.agreed().strong().areAgreed() && cluster.agreed().id() != null) {
+        // Members that run 0.2.0 or 0.3.0 lock version 0.1.0 out once the cluster has an id.
+        if (cluster.agreed().id() != null) {
             propose(exchange, command, timeoutNanos, subject, agreed);
         } else if (leftNanos > 0) {
             exchange.context()
@@ -80,9 +82,9 @@ public final class MetadataProposer {
         }
     }
 
-    /** See {@link ClusterChanges#mayUseNewestFormat}. */
-    boolean mayUseNewestFormat(List<NodeId> dead) {
-        return changes.mayUseNewestFormat(dead);
+    /** See {@link ClusterChanges#allSupport}. */
+    boolean allSupport(ClusterVersion version, List<NodeId> dead) {
+        return changes.allSupport(version, dead);
     }
 
     private void answer(

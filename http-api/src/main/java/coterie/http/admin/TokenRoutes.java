@@ -6,7 +6,6 @@ import coterie.http.document.TokensDocument.Holder;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.Authentication;
 import coterie.http.edge.BodyReader;
-import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Json;
@@ -14,6 +13,7 @@ import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.VersionGate;
 import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.CommandResult;
@@ -103,7 +103,7 @@ public record TokenRoutes(ClusterView cluster, MetadataProposer proposals, Acces
                     JsonNode body = Json.object(bytes);
                     Credential wished = credential(name, body);
                     for (Grant grant : wished.grants()) {
-                        Expiry.requireUpgradeForName(cluster, grant.buckets());
+                        VersionGate.requireForName(cluster, grant.buckets());
                     }
                     if (!TokenRotation.of(name, cluster.agreed()).isEmpty()) {
                         throw conflict("the name '" + name + "' is taken; rotate or revoke it");

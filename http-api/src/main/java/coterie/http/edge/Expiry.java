@@ -1,9 +1,9 @@
 package coterie.http.edge;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.cluster.ClusterView;
-import coterie.ring.Key;
 import coterie.storage.version.Value;
 import coterie.text.Quantities;
 import io.vertx.core.MultiMap;
@@ -115,29 +115,11 @@ public record Expiry(String asSent, long ttlMillis, long atMillis) {
         }
     }
 
-    /** Rejects the use of a feature while a member may not support it. */
-    public static void requireUpgrade(ClusterView cluster, String feature) {
-        if (!cluster.agreed().isUpgraded()) {
-            throw new RequestRejectedException(
-                    Problem.notReady(
-                            feature
-                                    + " is available once the upgrade is final: every member must run"
-                                    + " this version without upgrade.hold"));
-        }
-    }
-
-    /** Keeps a bucket name or pattern that version 0.2.0 cannot parse out of the metadata log. */
-    public static void requireUpgradeForName(ClusterView cluster, String bucket) {
-        if (Key.hasCollections(bucket)) {
-            requireUpgrade(cluster, "a bucket name that ends in '@'");
-        }
-    }
-
     /** The expiry time of a value that is written to the bucket now, or {@link Value#NEVER}. */
     public long resolve(ClusterView cluster, String bucket) {
         long ttl = asSent.isEmpty() ? cluster.agreed().bucket(bucket).ttlMillis() : ttlMillis;
         if (ttl != 0 || atMillis != Value.NEVER) {
-            requireUpgrade(cluster, "expiry");
+            VersionGate.require(cluster, ClusterVersion.V0_3, "expiry");
         }
         if (ttl == 0) {
             return atMillis;

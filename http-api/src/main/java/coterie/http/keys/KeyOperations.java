@@ -1,11 +1,12 @@
 package coterie.http.keys;
 
-import coterie.http.edge.Expiry;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestMeter;
 import coterie.http.edge.RequestRejectedException;
+import coterie.http.edge.VersionGate;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
@@ -99,7 +100,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                     FailureMapper.problem(
                             key, new Change.TooManySiblings(MapUpdate.MAX_ENTRIES), true));
         }
-        Expiry.requireUpgrade(cluster, "the update of a map");
+        VersionGate.require(cluster, ClusterVersion.V0_3, "the update of a map");
         BucketProperties bucket = cluster.agreed().bucket(key.bucket());
         if (bucket.ttlMillis() != 0
                 || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS) {

@@ -3,11 +3,12 @@ package coterie.http.keys;
 import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.http.edge.AdmissionControl;
-import coterie.http.edge.Expiry;
 import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ReadinessGate;
+import coterie.http.edge.VersionGate;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.StrongOutcome;
@@ -78,7 +79,7 @@ public record Watches(
             BiConsumer<Long, Consumer<T>> read,
             Predicate<T> isKnown,
             Consumer<T> respond) {
-        Expiry.requireUpgrade(cluster, WAIT);
+        VersionGate.require(cluster, ClusterVersion.V0_3, WAIT);
         Watch<T> watch = new Watch<>(this, exchange, key, isStrong, read, isKnown, respond);
         admit(exchange, watch::stop);
         exchange.report().watches();

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ReplicaCount;
@@ -146,6 +147,6 @@ class PrefixDeleteRouteTest {
         assertThat(api.request("GET", "/v1/buckets/b").json().get("w").asText())
                 .isEqualTo("quorum");
         assertThat(api.store.agreed().buckets()).containsOnlyKeys("b");
-        assertThat(api.store.agreed().lease()).isNull();
+        assertThat(api.store.agreed().supports(ClusterVersion.V0_3)).isFalse();
     }
 }

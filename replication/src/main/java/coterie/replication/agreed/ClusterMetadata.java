@@ -31,7 +31,8 @@ import org.jspecify.annotations.Nullable;
  *     share only the member list that they were given
  * @param strong the metadata of strong keys
  * @param credentials by name; while there are none, access is unrestricted
- * @param lease null until the first command that version 0.2.0 does not understand
+ * @param lease the length of ring leases, which is binding from {@link ClusterVersion#V0_3}
+ * @param version the release whose features the cluster may use
  */
 public record ClusterMetadata(
         Membership membership,
@@ -40,7 +41,8 @@ public record ClusterMetadata(
         @Nullable ClusterId id,
         StrongKeyMetadata strong,
         SortedMap<String, Credential> credentials,
-        @Nullable LeaseMetadata lease) {
+        LeaseMetadata lease,
+        ClusterVersion version) {
 
     /** The most buckets of which the properties may be set. */
     public static final int MAX_BUCKETS = 10_000;
@@ -51,6 +53,10 @@ public record ClusterMetadata(
         credentials = Collections.unmodifiableSortedMap(new TreeMap<>(credentials));
         addresses = Collections.unmodifiableSortedMap(new TreeMap<>(addresses));
         buckets = Collections.unmodifiableSortedMap(new TreeMap<>(buckets));
+        // No command sets this version: it begins with the first use of one of its features.
+        if (id != null || strong.hasCopies() || !credentials.isEmpty()) {
+            version = version.max(ClusterVersion.V0_2);
+        }
     }
 
     /** Of a cluster without an id of its own, and without strong keys. */
@@ -58,7 +64,15 @@ public record ClusterMetadata(
             Membership membership,
             SortedMap<NodeId, MemberAddress> addresses,
             SortedMap<String, BucketProperties> buckets) {
-        this(membership, addresses, buckets, null, StrongKeyMetadata.NONE, new TreeMap<>(), null);
+        this(
+                membership,
+                addresses,
+                buckets,
+                null,
+                StrongKeyMetadata.NONE,
+                new TreeMap<>(),
+                LeaseMetadata.DEFAULT,
+                ClusterVersion.V0_1);
     }
 
     /** Of a cluster that begins. */
@@ -77,12 +91,15 @@ public record ClusterMetadata(
         return buckets.getOrDefault(name, BucketProperties.DEFAULT);
     }
 
-    /**
-     * Whether the upgrade from version 0.2.0 is final. That version is then locked out of the
-     * cluster and of the data directories, so features that it cannot read may be used.
-     */
-    public boolean isUpgraded() {
-        return lease != null;
+    /** Whether the features and formats of a version may be used. */
+    public boolean supports(ClusterVersion required) {
+        return version.isAtLeast(required);
+    }
+
+    /** The same metadata with at least this version. */
+    public ClusterMetadata upgradedTo(ClusterVersion least) {
+        return new ClusterMetadata(
+                membership, addresses, buckets, id, strong, credentials, lease, version.max(least));
     }
 
     /** What comes of a command. */
@@ -92,6 +109,7 @@ public record ClusterMetadata(
             case Command.SetMember set -> reshape(List.of(set));
             case Command.SetMembers set -> reshape(set.each());
             case Command.SetLease set -> set(set);
+            case Command.Upgrade upgrade -> upgrade(upgrade);
             case Command.Advance advance -> advance(advance);
             case Command.Cancel _ -> settle(membership.cancel(), addresses);
             case Command.SetBucket set -> set(set);
@@ -115,7 +133,8 @@ public record ClusterMetadata(
         TreeMap<String, BucketProperties> renewed = new TreeMap<>(buckets);
         renewed.replaceAll((_, one) ->
                 one.withFeed(one.changesMillis(), (one.feedId() + 2 * epoch.value()) | 1));
-        return new ClusterMetadata(membership, addresses, renewed, id, strong, credentials, lease);
+        return new ClusterMetadata(
+                membership, addresses, renewed, id, strong, credentials, lease, version);
     }
 
     /** An id is given once: whoever comes second has heard of no other one. */
@@ -124,7 +143,14 @@ public record ClusterMetadata(
                 ? unchanged()
                 : new CommandResult(
                         new ClusterMetadata(
-                                membership, addresses, buckets, wished, strong, credentials, lease),
+                                membership,
+                                addresses,
+                                buckets,
+                                wished,
+                                strong,
+                                credentials,
+                                lease,
+                                version),
                         null);
     }
 
@@ -141,30 +167,33 @@ public record ClusterMetadata(
     private CommandResult begin(RingChange change, SortedMap<NodeId, MemberAddress> known) {
         CommandResult applied = settle(membership.propose(change, largestN()), known);
         return change instanceof RingChange.Several && applied.rejected() == null
-                ? new CommandResult(applied.state().with(leaseOrDefault()), null)
+                ? new CommandResult(applied.state().upgradedTo(ClusterVersion.V0_3), null)
                 : applied;
     }
 
-    private LeaseMetadata leaseOrDefault() {
-        return lease == null ? LeaseMetadata.DEFAULT : lease;
+    private CommandResult upgrade(Command.Upgrade upgrade) {
+        return upgrade.at().equals(membership.epoch())
+                ? new CommandResult(upgradedTo(upgrade.version()), null)
+                : unchanged();
     }
 
     /** The same state with this lease. */
     public ClusterMetadata with(LeaseMetadata other) {
-        return new ClusterMetadata(membership, addresses, buckets, id, strong, credentials, other);
+        return new ClusterMetadata(
+                        membership, addresses, buckets, id, strong, credentials, other, version)
+                .upgradedTo(ClusterVersion.V0_3);
     }
 
     /** A new length starts an epoch, so that the leader can tell who has adopted it. */
     private CommandResult set(Command.SetLease set) {
-        LeaseMetadata before = leaseOrDefault();
         if (!set.at().equals(membership.epoch())) {
             return unchanged();
         }
-        if (set.nanos() == before.heldNanos()) {
+        if (set.nanos() == lease.heldNanos()) {
             return new CommandResult(with(new LeaseMetadata(set.nanos(), set.nanos())), null);
         }
         LeaseMetadata next =
-                new LeaseMetadata(set.nanos(), Math.max(set.nanos(), before.awaitedNanos()));
+                new LeaseMetadata(set.nanos(), Math.max(set.nanos(), lease.awaitedNanos()));
         return with(next).with(membership.goingOnAt(set.at().next()), strong);
     }
 
@@ -202,7 +231,7 @@ public record ClusterMetadata(
         TreeMap<String, BucketProperties> changed = new TreeMap<>(buckets);
         BucketProperties before = bucket(set.bucket());
         // Until the copies are agreed on, a member may run a version whose state has no earlier n.
-        boolean remembers = strong.areAgreed() && !set.forgets();
+        boolean remembers = strong.hasCopies() && !set.forgets();
         BucketProperties wanted = set.properties();
         boolean keepsFeed = wanted.changesMillis() == before.changesMillis();
         changed.put(
@@ -214,13 +243,14 @@ public record ClusterMetadata(
                                 remembers
                                         ? before.earlierN().with(before.n())
                                         : ReplicationFactors.NONE));
-        LeaseMetadata next = set.properties().needsUpgrade() ? leaseOrDefault() : lease;
+        ClusterVersion next = wanted.isExtended() ? version.max(ClusterVersion.V0_3) : version;
         return new CommandResult(
-                new ClusterMetadata(membership, addresses, changed, id, strong, credentials, next),
+                new ClusterMetadata(
+                        membership, addresses, changed, id, strong, credentials, lease, next),
                 null);
     }
 
-    /** A lease selects the newest format, which keeps out versions that ignore this command. */
+    /** Raising the version keeps out releases that ignore this command. */
     private CommandResult remove(Command.RemoveBucket remove) {
         if (!buckets.containsKey(remove.bucket())) {
             return unchanged();
@@ -236,7 +266,15 @@ public record ClusterMetadata(
         left.remove(remove.bucket(), BucketProperties.DEFAULT);
         return new CommandResult(
                 new ClusterMetadata(
-                        membership, addresses, left, id, strong, credentials, leaseOrDefault()),
+                                membership,
+                                addresses,
+                                left,
+                                id,
+                                strong,
+                                credentials,
+                                lease,
+                                version)
+                        .upgradedTo(ClusterVersion.V0_3),
                 null);
     }
 
@@ -311,7 +349,9 @@ public record ClusterMetadata(
                     "no token would have the role admin:*; create such a token first");
         }
         return new CommandResult(
-                new ClusterMetadata(membership, addresses, buckets, id, strong, next, lease), null);
+                new ClusterMetadata(
+                        membership, addresses, buckets, id, strong, next, lease, version),
+                null);
     }
 
     private CommandResult settle(RingChangeResult verdict, SortedMap<NodeId, MemberAddress> known) {
@@ -327,12 +367,15 @@ public record ClusterMetadata(
         left.keySet().removeAll(next.former());
         StrongKeyMetadata kept = strong.passing(membership, next);
         return new CommandResult(
-                new ClusterMetadata(next, left, buckets, id, kept, credentials, lease), null);
+                new ClusterMetadata(next, left, buckets, id, kept, credentials, lease, version),
+                null);
     }
 
     private CommandResult with(Membership next, StrongKeyMetadata terms) {
         return new CommandResult(
-                new ClusterMetadata(next, addresses, buckets, id, terms, credentials, lease), null);
+                new ClusterMetadata(
+                        next, addresses, buckets, id, terms, credentials, lease, version),
+                null);
     }
 
     private CommandResult unchanged() {

@@ -82,6 +82,15 @@ public sealed interface Command {
     }
 
     /**
+     * Raises the cluster's version, which makes an upgrade final. Releases before 0.4.0 ignore this
+     * command.
+     *
+     * @param at the epoch whose members all support the version; in any other the command does
+     *     nothing
+     */
+    record Upgrade(ClusterVersion version, Epoch at) implements Command {}
+
+    /**
      * Takes the next step of the ring change in progress.
      *
      * @param from the epoch that is to end; if it has ended, the command does nothing

@@ -40,10 +40,9 @@ public final class MetadataCodec {
     private static final int STATE_FORMAT_WITH_CREDENTIALS = 4;
 
     /**
-     * The newest version: the lease follows, buckets have more properties, and a ring change may
-     * name several members.
+     * The lease follows, buckets have more properties, and a ring change may name several members.
      */
-    public static final int NEWEST_STATE_FORMAT = 5;
+    private static final int STATE_FORMAT_WITH_LEASE = 5;
 
     /** The version of a command's layout. */
     public static final int COMMAND_FORMAT = 1;
@@ -68,6 +67,7 @@ public final class MetadataCodec {
     private static final int REMOVE_BUCKET = 18;
     private static final int REMOVE_BUCKET_AND_EARLIER_N = 19;
     private static final int SET_BUCKET_EXTENDED = 20;
+    private static final int UPGRADE = 21;
 
     /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
     private static final List<ReplicaCount.Word> WORDS = List.of(ReplicaCount.Word.values());
@@ -78,13 +78,13 @@ public final class MetadataCodec {
 
     /** The oldest version in which the state can be told, so that older members read it, too. */
     public static int formatOf(ClusterMetadata state) {
-        if (state.isUpgraded()) {
-            return NEWEST_STATE_FORMAT;
+        if (state.supports(ClusterVersion.V0_3)) {
+            return state.version().metadataFormat();
         }
         if (!state.credentials().isEmpty()) {
             return STATE_FORMAT_WITH_CREDENTIALS;
         }
-        if (state.strong().areAgreed()) {
+        if (state.strong().hasCopies()) {
             return STATE_FORMAT_WITH_STRONG;
         }
         return state.id() == null ? STATE_FORMAT : STATE_FORMAT_WITH_ID;
@@ -110,7 +110,7 @@ public final class MetadataCodec {
                     if (format >= STATE_FORMAT_WITH_STRONG) {
                         out.u16(properties.earlierN().bits());
                     }
-                    if (format >= NEWEST_STATE_FORMAT) {
+                    if (format >= STATE_FORMAT_WITH_LEASE) {
                         putExtended(out, properties);
                     }
                 });
@@ -125,10 +125,9 @@ public final class MetadataCodec {
             out.varint(state.credentials().size());
             state.credentials().values().forEach(one -> one.encode(out));
         }
-        LeaseMetadata lease = state.lease();
-        if (lease != null) {
-            out.u64(lease.heldNanos());
-            out.u64(lease.awaitedNanos());
+        if (format >= STATE_FORMAT_WITH_LEASE) {
+            out.u64(state.lease().heldNanos());
+            out.u64(state.lease().awaitedNanos());
         }
         return out.toBytes();
     }
@@ -141,8 +140,9 @@ public final class MetadataCodec {
     public static ClusterMetadata decodeState(byte[] bytes) throws MalformedException {
         Input in = new Input(bytes);
         int format = in.u8();
-        if (format < STATE_FORMAT || format > NEWEST_STATE_FORMAT) {
-            throw unknownFormat("state", format, NEWEST_STATE_FORMAT);
+        int newest = ClusterVersion.LATEST.metadataFormat();
+        if (format < STATE_FORMAT || format > newest) {
+            throw unknownFormat("state", format, newest);
         }
         try {
             ClusterMetadata state =
@@ -155,9 +155,10 @@ public final class MetadataCodec {
                                     ? StrongKeyMetadata.NONE
                                     : StrongKeyMetadataCodec.terms(in),
                             credentials(in, format),
-                            format < NEWEST_STATE_FORMAT
-                                    ? null
-                                    : new LeaseMetadata(in.u64(), in.u64()));
+                            format < STATE_FORMAT_WITH_LEASE
+                                    ? LeaseMetadata.DEFAULT
+                                    : new LeaseMetadata(in.u64(), in.u64()),
+                            ClusterVersion.ofMetadataFormat(format));
             checkEnd(in);
             return state;
         } catch (IllegalArgumentException e) {
@@ -183,7 +184,8 @@ public final class MetadataCodec {
                             .after(
                                     new ReplicationFactors(
                                             format < STATE_FORMAT_WITH_STRONG ? 0 : in.u16()));
-            buckets.put(name, format < NEWEST_STATE_FORMAT ? properties : extended(in, properties));
+            buckets.put(
+                    name, format < STATE_FORMAT_WITH_LEASE ? properties : extended(in, properties));
         }
         return buckets;
     }
@@ -220,6 +222,7 @@ public final class MetadataCodec {
             }
             case Command.SetMembers set -> put(out, set);
             case Command.SetLease set -> put(out, set);
+            case Command.Upgrade upgrade -> put(out, upgrade);
             case Command.RemoveBucket remove -> put(out, remove);
             case Command.Advance advance -> {
                 out.u8(ADVANCE);
@@ -310,6 +313,9 @@ public final class MetadataCodec {
             case REMOVE_BUCKET -> new Command.RemoveBucket(bucket(in), false);
             case REMOVE_BUCKET_AND_EARLIER_N -> new Command.RemoveBucket(bucket(in), true);
             case SET_LEASE -> new Command.SetLease(in.u64(), MembershipCodec.epoch(in));
+            case UPGRADE ->
+                    new Command.Upgrade(
+                            ClusterVersion.ofMetadataFormat(in.u8()), MembershipCodec.epoch(in));
             case IDENTIFY -> new Command.Identify(new ClusterId(in.text()));
             case SET_DISK -> new Command.SetDisk(new NodeId(in.text()), in.u64());
             case SET_STRONG_COPIES -> new Command.SetStrongCopies(in.u8());
@@ -356,7 +362,7 @@ public final class MetadataCodec {
     }
 
     private static void put(Output out, Command.SetBucket set) {
-        boolean isExtended = set.properties().needsUpgrade();
+        boolean isExtended = set.properties().isExtended();
         out.u8(isExtended ? SET_BUCKET_EXTENDED : set.forgets() ? SET_BUCKET_ANEW : SET_BUCKET);
         out.text(set.bucket());
         put(out, set.properties());
@@ -388,6 +394,12 @@ public final class MetadataCodec {
         out.u8(SET_LEASE);
         out.u64(set.nanos());
         MembershipCodec.put(out, set.at());
+    }
+
+    private static void put(Output out, Command.Upgrade upgrade) {
+        out.u8(UPGRADE);
+        out.u8(upgrade.version().metadataFormat());
+        MembershipCodec.put(out, upgrade.at());
     }
 
     private static Command setMembers(Input in) throws MalformedException {

@@ -32,8 +32,8 @@ public record StrongKeyMetadata(
         disks = Collections.unmodifiableSortedMap(new TreeMap<>(disks));
     }
 
-    /** Whether the copies are agreed on; no older program is a member from then on. */
-    public boolean areAgreed() {
+    /** Whether the number of copies is set. */
+    public boolean hasCopies() {
         return copies > 0;
     }
 
@@ -44,7 +44,7 @@ public record StrongKeyMetadata(
 
     /** The copies are agreed on once, since majorities by two numbers need not meet. */
     StrongKeyMetadata withCopies(int wished) {
-        return areAgreed() ? this : new StrongKeyMetadata(wished, disks, lossAcceptedAt);
+        return hasCopies() ? this : new StrongKeyMetadata(wished, disks, lossAcceptedAt);
     }
 
     StrongKeyMetadata withDisk(NodeId member, RegisteredDisk disk) {

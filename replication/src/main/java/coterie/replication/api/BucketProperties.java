@@ -103,7 +103,7 @@ public record BucketProperties(
     }
 
     /** Whether it has a property that version 0.2.0 cannot read. */
-    public boolean needsUpgrade() {
+    public boolean isExtended() {
         return ttlMillis != 0 || changesMillis != 0;
     }
 

@@ -105,10 +105,7 @@ public sealed interface Failure
      */
     record NotReady(String reason) implements Failure {
         /** Version 0.2.0 would take the keys of a collection for corruption. */
-        public static final NotReady NO_COLLECTIONS =
-                new NotReady(
-                        "collections and range reads are available once the upgrade is final:"
-                                + " every member must run this version without upgrade.hold");
+        public static final NotReady NO_COLLECTIONS = untilUpgrade("a collection or a range read");
 
         /** A request needs cluster time, and the node has none. */
         public static final NotReady NO_CLUSTER_TIME =
@@ -116,6 +113,14 @@ public sealed interface Failure
                         "expiry needs cluster time, which this node has not received yet: a"
                                 + " majority of the members must be reachable, and their clocks must"
                                 + " agree within 2s");
+
+        /** A feature needs a newer cluster version. */
+        public static NotReady untilUpgrade(String feature) {
+            return new NotReady(
+                    feature
+                            + " is available once the upgrade is final: every member must run"
+                            + " this version without upgrade.hold");
+        }
     }
 
     /**

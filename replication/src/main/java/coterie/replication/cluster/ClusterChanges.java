@@ -1,5 +1,6 @@
 package coterie.replication.cluster;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.ring.NodeId;
 import java.util.List;
@@ -20,11 +21,11 @@ public interface ClusterChanges {
     MetadataLogView metadataLog();
 
     /**
-     * Whether commands may be proposed that version 0.2.0 would skip.
+     * Whether the cluster has the version, or could be upgraded to it now.
      *
      * @param dead members that the command gives up
      */
-    default boolean mayUseNewestFormat(List<NodeId> dead) {
+    default boolean allSupport(ClusterVersion version, List<NodeId> dead) {
         return true;
     }
 }

@@ -83,7 +83,7 @@ public final class DiskRegistration implements DiskRegistry {
 
     private boolean areCopiesAgreed() {
         ClusterMetadata state = metadataLog.state();
-        return state != null && state.strong().areAgreed();
+        return state != null && state.strong().hasCopies();
     }
 
     /** The log does not tell when the last member was upgraded, so the node keeps looking. */
@@ -107,7 +107,7 @@ public final class DiskRegistration implements DiskRegistry {
         if (mine == null || state == null || !state.membership().states().containsKey(self)) {
             return null;
         }
-        if (!state.strong().areAgreed()) {
+        if (!state.strong().hasCopies()) {
             boolean isOwnTask = isWanted || self.equals(metadataLog.view().leader());
             return isOwnTask && allUnderstand.getAsBoolean()
                     ? new Command.SetStrongCopies(copies)

@@ -1,7 +1,7 @@
 package coterie.replication.cluster;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.MemberAddress;
-import coterie.replication.agreed.MetadataCodec;
 import coterie.ring.ClusterId;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -34,7 +34,7 @@ public record JoinRequest(
             @Nullable NodeId replaces,
             @Nullable ClusterId cluster,
             Formats formats) {
-        this(member, address, replaces, cluster, formats, MetadataCodec.NEWEST_STATE_FORMAT);
+        this(member, address, replaces, cluster, formats, ClusterVersion.LATEST.metadataFormat());
     }
 
     /**

@@ -1,9 +1,9 @@
 package coterie.replication.cluster;
 
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.LeaseMetadata;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -31,27 +31,27 @@ public final class LeaseTerm {
     }
 
     /** Follows the cluster, and returns whether the length of this node's leases has changed. */
-    boolean adopt(@Nullable LeaseMetadata agreed) {
+    boolean adopt(@Nullable ClusterMetadata state) {
         long before = nanos();
         long usual = LeaseMetadata.DEFAULT.heldNanos();
         lease =
-                agreed != null
-                        ? agreed
+                state != null && state.supports(ClusterVersion.V0_3)
+                        ? state.lease()
                         : new LeaseMetadata(
                                 Math.min(configuredNanos, usual), Math.max(configuredNanos, usual));
         return nanos() != before;
     }
 
     /**
-     * What a leader with this setting proposes, or null. The first such command also makes the
-     * upgrade final; see {@link ClusterMetadata#isUpgraded}.
+     * What a leader with this setting proposes, or null. The first such command also raises the
+     * version to {@link ClusterVersion#V0_3}.
      *
      * @param hasPassed whether every member has adopted the epoch, or holds no lease
      */
     @Nullable Command due(ClusterMetadata state, boolean hasPassed) {
-        LeaseMetadata agreed = Objects.requireNonNullElse(state.lease(), LeaseMetadata.DEFAULT);
+        LeaseMetadata agreed = state.lease();
         boolean isDue =
-                !state.isUpgraded()
+                !state.supports(ClusterVersion.V0_3)
                         || agreed.heldNanos() != configuredNanos
                         || (hasPassed && agreed.awaitedNanos() != configuredNanos);
         return isDue && state.membership().undertaking() == null

@@ -13,6 +13,7 @@ import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
 import coterie.consensus.Voters;
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.MetadataCodec;
 import coterie.replication.message.ConsensusMessage;
@@ -264,10 +265,10 @@ public final class MetadataLog {
         }
     }
 
-    /** See {@link ClusterChanges#mayUseNewestFormat}. From any thread. */
-    public boolean mayUseNewestFormat(List<NodeId> dead) {
+    /** See {@link ClusterChanges#allSupport}. From any thread. */
+    public boolean allSupport(ClusterVersion version, List<NodeId> dead) {
         ClusterMetadata state = published;
-        return (state != null && state.isUpgraded()) || listener.allSupportNewestFormat(dead);
+        return (state != null && state.supports(version)) || listener.allSupport(version, dead);
     }
 
     /** Who agrees. From any thread. */

@@ -1,6 +1,7 @@
 package coterie.replication.cluster;
 
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.paxos.PaxosLog;
 import coterie.ring.NodeId;
 import java.util.List;
@@ -25,12 +26,11 @@ public interface MetadataLogListener {
     void notUnderstood(String why);
 
     /**
-     * Whether every member supports the newest metadata format, and none holds its upgrade. From
-     * any thread.
+     * Whether every member supports the version, and none holds its upgrade. From any thread.
      *
      * @param dead members that need not support it if they are disconnected
      */
-    default boolean allSupportNewestFormat(List<NodeId> dead) {
+    default boolean allSupport(ClusterVersion version, List<NodeId> dead) {
         return true;
     }
 }

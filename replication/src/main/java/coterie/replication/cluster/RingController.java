@@ -4,6 +4,7 @@ import coterie.consensus.LogNotification;
 import coterie.consensus.LogSlot;
 import coterie.consensus.Voters;
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.RingReport;
@@ -94,7 +95,7 @@ public final class RingController {
         this.votersProposedNanos = nowNanos - PROPOSAL_NANOS;
         this.epochSinceNanos = nowNanos;
         ClusterMetadata known = metadataLog.state();
-        term.adopt(known == null ? null : known.lease());
+        term.adopt(known);
         this.epoch = known == null ? null : known.membership().epoch();
         this.isBootstrapping =
                 known != null
@@ -153,7 +154,7 @@ public final class RingController {
     }
 
     private void agreed(ClusterMetadata state) {
-        if (term.adopt(state.lease())) {
+        if (term.adopt(state)) {
             renewal.termChanged();
         }
         if (!state.membership().epoch().equals(epoch)) {
@@ -177,7 +178,7 @@ public final class RingController {
                 && term.nanos() >= restingNanos * RESTING_TICKS_PER_TERM / 4
                 && !isBusy(state.membership())
                 && unreachableSince.isEmpty()
-                && !(state.isUpgraded() && port.clock().isWanted())
+                && !(state.supports(ClusterVersion.V0_3) && port.clock().isWanted())
                 && lease.isValid(environment.nanos());
     }
 
@@ -217,7 +218,7 @@ public final class RingController {
         if (state == null || leader == null || transfers == null) {
             return;
         }
-        if (state.isUpgraded() && port.clock().isWanted()) {
+        if (state.supports(ClusterVersion.V0_3) && port.clock().isWanted()) {
             renewal.hurry(environment.nanos());
         }
         RingReport report =
@@ -229,7 +230,7 @@ public final class RingController {
             }
             environment.send(
                     leader,
-                    state.isUpgraded()
+                    state.supports(ClusterVersion.V0_3)
                             ? new RingReport(report.number(), transfers, wallMillis)
                             : report);
         }
@@ -280,16 +281,32 @@ public final class RingController {
         Command setLease = term.due(state, hasPassed);
         if (command != null && isDue) {
             propose(command);
-        } else if (setLease != null && metadataLog.mayUseNewestFormat(List.of())) {
+        } else if (setLease != null && metadataLog.allSupport(ClusterVersion.V0_3, List.of())) {
             propose(setLease);
+        } else if (isUpgradeDue(state)) {
+            propose(new Command.Upgrade(ClusterVersion.LATEST, membership.epoch()));
         }
         seeToVoters(membership);
+    }
+
+    private boolean isUpgradeDue(ClusterMetadata state) {
+        return !state.supports(ClusterVersion.LATEST)
+                && state.membership().undertaking() == null
+                && metadataLog.allSupport(ClusterVersion.LATEST, List.of());
     }
 
     private void propose(Command command) {
         if (!isProposing) {
             isProposing = true;
-            metadataLog.propose(command, PROPOSAL_NANOS, _ -> isProposing = false);
+            metadataLog.propose(command, PROPOSAL_NANOS, this::proposalEnded);
+        }
+    }
+
+    private void proposalEnded(ProposalResult result) {
+        isProposing = false;
+        // A new cluster is not ready before its upgrade, which should not wait for the next report.
+        if (result instanceof ProposalResult.Agreed agreed && isUpgradeDue(agreed.state())) {
+            environment.after(0, metadataLog::confirm);
         }
     }
 

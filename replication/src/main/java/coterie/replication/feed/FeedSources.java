@@ -50,7 +50,7 @@ final class FeedSources {
     static List<Integer> factors(ShardContext shard, String bucket, boolean isStrong) {
         StrongKeyMetadata strong = shard.rings().agreed().strong();
         BucketProperties properties = shard.rings().bucket(bucket);
-        return isStrong && strong.areAgreed()
+        return isStrong && strong.hasCopies()
                 ? List.of(strong.copies())
                 : properties.earlierN().with(properties.n()).values();
     }

@@ -1,5 +1,6 @@
 package coterie.replication.request;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.PutRequest;
@@ -260,7 +261,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         record = store.record();
         hold(record.siblings().heapBytes());
         shard().budget().coordinatedWrite(record.siblings().sizeBytes());
-        if (shard().rings().agreed().isUpgraded()) {
+        if (shard().rings().agreed().supports(ClusterVersion.V0_3)) {
             delta =
                     SiblingsDelta.of(
                             record.siblings(),

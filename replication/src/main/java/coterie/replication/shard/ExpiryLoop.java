@@ -1,5 +1,6 @@
 package coterie.replication.shard;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;
@@ -82,8 +83,8 @@ public final class ExpiryLoop {
     }
 
     /** Starts the loop, unless it is running or no value can have an expiry yet. */
-    public void startIfUpgraded() {
-        if (!isStarted && shard.rings().agreed().isUpgraded()) {
+    public void startIfSupported() {
+        if (!isStarted && shard.rings().agreed().supports(ClusterVersion.V0_3)) {
             isStarted = true;
             awaitPass();
         }

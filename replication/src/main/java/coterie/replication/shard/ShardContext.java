@@ -1,5 +1,6 @@
 package coterie.replication.shard;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.Failure;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
@@ -206,7 +207,7 @@ public final class ShardContext {
      */
     public void awaitCopies(
             long timeoutNanos, Consumer<? super Failure> failed, LongConsumer withTimeLeft) {
-        if (rings.agreed().strong().areAgreed()) {
+        if (rings.agreed().supports(ClusterVersion.V0_2)) {
             withTimeLeft.accept(timeoutNanos);
         } else if (timeoutNanos <= PAUSE_NANOS) {
             failed.accept(

@@ -137,7 +137,7 @@ final class StrongCoordinator {
                             request.id(), shard.epoch(), PeerReply.Reason.OTHER_EPOCH));
             return;
         }
-        if (!shard.rings().agreed().strong().areAgreed()) {
+        if (!shard.rings().agreed().strong().hasCopies()) {
             answer.accept(
                     new PeerReply.Refused(request.id(), shard.epoch(), PeerReply.Reason.NOT_READY));
             return;

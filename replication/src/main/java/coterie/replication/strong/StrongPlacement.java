@@ -27,7 +27,7 @@ final class StrongPlacement {
     /** So many primaries has each strong key, or all members where there are fewer. */
     static int copies(ShardContext shard) {
         StrongKeyMetadata terms = shard.rings().agreed().strong();
-        if (!terms.areAgreed()) {
+        if (!terms.hasCopies()) {
             throw new IllegalStateException("no quorum is known before the copies are agreed on");
         }
         return terms.copies();
@@ -39,7 +39,7 @@ final class StrongPlacement {
      */
     static boolean mayTakePart(ShardContext shard) {
         return shard.knowsItsAge()
-                && shard.rings().agreed().strong().areAgreed()
+                && shard.rings().agreed().strong().hasCopies()
                 && (shard.isVouchedFor() || isAlone(shard));
     }
 

@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.lock.LockName;
 import coterie.replication.lock.LockVersionTimes;
 import coterie.replication.message.PeerReply;
@@ -123,7 +124,7 @@ final class StrongReplica {
         }
         // After a rollback, version 0.2.0 would not know that it has forgotten promises.
         boolean isVolatile =
-                shard.rings().agreed().isUpgraded()
+                shard.rings().agreed().supports(ClusterVersion.V0_3)
                         && !isInDoubt
                         && !isFull
                         && !changing.containsKey(request.key())

@@ -225,20 +225,20 @@ public final class StrongShard {
     /** Comes to the epoch that the node knows at its start. */
     public void start() {
         partitions.ringChanged();
-        expiry.startIfUpgraded();
+        expiry.startIfSupported();
     }
 
     /** The shard goes by another epoch. */
     public void ringChanged() {
         partitions.ringChanged();
         sweeps.ringChanged();
-        expiry.startIfUpgraded();
+        expiry.startIfSupported();
     }
 
     /** The cluster has agreed on something within the epoch. */
     public void agreed() {
         partitions.agreed();
-        expiry.startIfUpgraded();
+        expiry.startIfSupported();
     }
 
     /** A member that may have missed votes is in reach again. */

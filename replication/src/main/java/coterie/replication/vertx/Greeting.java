@@ -1,5 +1,6 @@
 package coterie.replication.vertx;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
@@ -39,20 +40,11 @@ record Greeting(
         long life,
         @Nullable ClusterId clusterId) {
 
-    /** It understands an agreement on the cluster's own id. */
-    static final long OWN_IDS = 1;
-
-    /** It understands an agreement on the members' disks. */
-    static final long DISKS = 2;
-
-    /** Its operator keeps the way back open, so nothing new is to be agreed on yet. */
+    /** The feature bit of a node that runs with {@code upgrade.hold}. */
     static final long HOLDS_UPGRADE = 4;
 
-    /** It understands all that version 0.3.0 added: cluster metadata of format 5, and expiry. */
-    static final long METADATA_5 = 8;
-
-    /** The optional abilities of this build. */
-    static final long FEATURES = OWN_IDS | DISKS | METADATA_5;
+    /** The feature bits of this build. */
+    static final long FEATURES = featuresOf(ClusterVersion.LATEST);
 
     Greeting {
         incarnations = List.copyOf(incarnations);
@@ -84,5 +76,30 @@ record Greeting(
                 InitialMemberFingerprint.UNKNOWN,
                 0,
                 null);
+    }
+
+    /** The feature bits that a release announces. */
+    static long featuresOf(ClusterVersion version) {
+        return switch (version) {
+            case V0_1 -> 0;
+            case V0_2 -> 0b11;
+            case V0_3 -> 0b1011;
+            case V0_4 -> 0b1_1011;
+        };
+    }
+
+    boolean supports(ClusterVersion version) {
+        return (features & featuresOf(version)) == featuresOf(version);
+    }
+
+    /** The newest version to which the node lets the cluster upgrade. */
+    ClusterVersion acceptedVersion() {
+        ClusterVersion accepted = ClusterVersion.V0_1;
+        for (ClusterVersion version : ClusterVersion.values()) {
+            if (supports(version) && (features & HOLDS_UPGRADE) == 0) {
+                accepted = version;
+            }
+        }
+        return accepted;
     }
 }

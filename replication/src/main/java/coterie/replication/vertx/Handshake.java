@@ -173,10 +173,7 @@ final class Handshake {
         if (peer == null) {
             return unknown(greeting);
         }
-        long required =
-                (ours == null ? 0 : Greeting.OWN_IDS | Greeting.DISKS)
-                        | (peers.requireNewestFormat() ? Greeting.METADATA_5 : 0);
-        if ((greeting.features() & required) != required) {
+        if (!greeting.supports(peers.version())) {
             // It would pass over what is agreed on, the tokens among it.
             return new Refused(
                     RejectionReason.INCOMPATIBLE_VERSION,

@@ -1,5 +1,6 @@
 package coterie.replication.vertx;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
 import coterie.ring.NodeId;
@@ -193,15 +194,8 @@ final class Peer {
                 contact != Contact.UNTRIED,
                 greeting == null ? null : greeting.httpAddress(),
                 greeting == null ? List.of() : greeting.incarnations(),
-                isAbleTo(Greeting.OWN_IDS),
-                isAbleTo(Greeting.DISKS),
-                isAbleTo(Greeting.METADATA_5),
+                greeting == null ? ClusterVersion.V0_1 : greeting.acceptedVersion(),
                 rejection == null ? null : rejection.reason(),
                 rejection == null ? "" : rejection.detail());
-    }
-
-    private boolean isAbleTo(long feature) {
-        return greeting != null
-                && (greeting.features() & (feature | Greeting.HOLDS_UPGRADE)) == feature;
     }
 }

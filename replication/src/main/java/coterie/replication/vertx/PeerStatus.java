@@ -1,5 +1,6 @@
 package coterie.replication.vertx;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.HostPort;
 import coterie.ring.NodeId;
 import java.util.List;
@@ -15,9 +16,7 @@ import org.jspecify.annotations.Nullable;
  *     for this
  * @param httpAddress its announced address for clients, null until its first handshake
  * @param incarnations those of its storage shards at its last handshake, empty until the first
- * @param knowsOwnIds whether it supports a unique cluster id in the metadata
- * @param knowsDisks whether it supports registered disks in the metadata
- * @param knowsNewestFormat whether it understands the newest format of the cluster metadata
+ * @param acceptedVersion the newest version to which it is known to let the cluster upgrade
  * @param rejection why it rejected this node's last attempt, or null if it accepted or did not
  *     respond
  * @param rejectionDetail its explanation, for an operator
@@ -29,8 +28,6 @@ public record PeerStatus(
         boolean tried,
         @Nullable HostPort httpAddress,
         List<Long> incarnations,
-        boolean knowsOwnIds,
-        boolean knowsDisks,
-        boolean knowsNewestFormat,
+        ClusterVersion acceptedVersion,
         @Nullable RejectionReason rejection,
         String rejectionDetail) {}

@@ -1,5 +1,6 @@
 package coterie.replication.vertx;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.shard.PeerListener;
 import coterie.ring.ClusterId;
@@ -173,9 +174,9 @@ public final class PeerTransport {
         peers.clusterIs(agreed);
     }
 
-    /** From now on peers that do not support the newest metadata format are rejected. */
-    public void useNewestFormat() {
-        peers.useNewestFormat();
+    /** From now on peers that do not support the version are rejected. */
+    public void requireVersion(ClusterVersion version) {
+        peers.requireVersion(version);
     }
 
     /** A member may be found at this address, if not where the others say. From any thread. */

@@ -1,5 +1,6 @@
 package coterie.replication.vertx;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
 import coterie.replication.shard.PeerListener;
@@ -23,7 +24,7 @@ final class Peers {
     private volatile @Nullable PeerListener listener;
     private volatile @Nullable NonMemberListener strangers;
     private volatile @Nullable ClusterId cluster;
-    private volatile boolean requireNewestFormat;
+    private volatile ClusterVersion version = ClusterVersion.V0_1;
 
     /** An immutable snapshot of the current peers and the former members. */
     private record Known(SortedMap<NodeId, Peer> peers, Set<NodeId> former) {}
@@ -69,13 +70,13 @@ final class Peers {
         cluster = agreed;
     }
 
-    /** From now on peers that do not support the newest metadata format are rejected. */
-    void useNewestFormat() {
-        requireNewestFormat = true;
+    /** From now on peers that do not support the version are rejected. */
+    void requireVersion(ClusterVersion required) {
+        version = required;
     }
 
-    boolean requireNewestFormat() {
-        return requireNewestFormat;
+    ClusterVersion version() {
+        return version;
     }
 
     /** The cluster's own id, or null where this node does not know of any. */

@@ -268,8 +268,8 @@ class ClusterMetadataTest {
     @Test
     void newerFormatsAreRejected() {
         assertThatExceptionOfType(MalformedException.class)
-                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {6}))
-                .withMessageContaining("format 6");
+                .isThrownBy(() -> MetadataCodec.decodeState(new byte[] {7}))
+                .withMessageContaining("format 7");
         assertThatExceptionOfType(MalformedException.class)
                 .isThrownBy(() -> MetadataCodec.decodeCommand(new byte[] {1, 99}))
                 .withMessageContaining("99");

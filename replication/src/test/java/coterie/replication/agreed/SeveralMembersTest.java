@@ -21,7 +21,7 @@ class SeveralMembersTest {
 
     private static final long SECOND = 1_000_000_000L;
 
-    private static final ClusterMetadata FIVE =
+    static final ClusterMetadata FIVE =
             ClusterMetadata.initial(
                     Ring.initial(
                             IntStream.rangeClosed(1, 5).mapToObj(i -> Member.of(node(i))).toList(),
@@ -115,7 +115,7 @@ class SeveralMembersTest {
                 ClusterMetadata.initial(Ring.initial(List.of(Member.of(new NodeId("n1"))), 2))
                         .apply(set)
                         .state();
-        assertThat(state.isUpgraded()).isTrue();
+        assertThat(state.supports(ClusterVersion.V0_3)).isTrue();
         assertThat(MetadataCodec.decodeCommand(MetadataCodec.encode(set))).isEqualTo(set);
         assertThat(MetadataCodec.decodeState(MetadataCodec.encode(state)).bucket("b").ttlMillis())
                 .isEqualTo(BucketProperties.MAX_TTL_MILLIS);

@@ -5,6 +5,7 @@ import static coterie.replication.vertx.Fixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.HostPort;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
@@ -19,6 +20,8 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class HandshakeTest {
 
@@ -84,7 +87,7 @@ class HandshakeTest {
                                 + "03"
                                 + "683a32"
                                 + "00010000"
-                                + "000000000000000b"
+                                + "000000000000001b"
                                 + "00"
                                 + "0000000000000000"
                                 + "00");
@@ -389,19 +392,22 @@ class HandshakeTest {
         assertThat(log.log("h", RejectionReason.UNKNOWN_NODE, "node x")).isTrue();
     }
 
-    @Test
-    void rejectsVersion020OnceTheClusterUsesTheNewestFormat() throws Exception {
+    @ParameterizedTest
+    @CsvSource({"0, V0_1, V0_2", "3, V0_2, V0_3", "11, V0_3, V0_4"})
+    void rejectsAReleaseOnceTheClusterHasANewerVersion(
+            byte announced, ClusterVersion own, ClusterVersion newer) throws Exception {
         String hello = HexFormat.of().formatHex(helloOf(fixture.settings(N2)));
         int features = hello.lastIndexOf(HexFormat.of().toHexDigits(Greeting.FEATURES));
         byte[] old = HexFormat.of().parseHex(hello);
-        old[features / 2 + Long.BYTES - 1] = (byte) (Greeting.OWN_IDS | Greeting.DISKS);
+        old[features / 2 + Long.BYTES - 1] = announced;
         PeerSettings settings = fixture.settings(N1);
         Peers peers = new Peers(settings, new TransportCounters());
         Handshake handshake =
                 new Handshake(settings, peers, 1, () -> List.of(7L), () -> Epoch.FIRST);
+        peers.requireVersion(own);
         assertThat(handshake.judge(old, 0, old.length)).isInstanceOf(Handshake.Accepted.class);
 
-        peers.useNewestFormat();
+        peers.requireVersion(newer);
 
         assertThat(handshake.judge(old, 0, old.length)).asString().contains("INCOMPATIBLE_VERSION");
     }

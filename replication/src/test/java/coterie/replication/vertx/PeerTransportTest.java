@@ -4,6 +4,7 @@ import static coterie.replication.vertx.Fixture.N1;
 import static coterie.replication.vertx.Fixture.N2;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.Message;
@@ -92,8 +93,9 @@ class PeerTransportTest {
         assertThat(first).containsExactlyInAnyOrder("connected n2", "disconnected n3");
         assertThat(one.peers()).extracting(PeerStatus::tried).containsExactly(true, true);
         assertThat(one.peers()).extracting(PeerStatus::connected).containsExactly(true, false);
-        assertThat(one.peers()).extracting(PeerStatus::knowsOwnIds).containsExactly(true, false);
-        assertThat(one.peers()).extracting(PeerStatus::knowsDisks).containsExactly(true, false);
+        assertThat(one.peers())
+                .extracting(PeerStatus::acceptedVersion)
+                .containsExactly(ClusterVersion.LATEST, ClusterVersion.V0_1);
         assertThat(one.peers().getFirst().httpAddress()).isEqualTo(new HostPort("127.0.0.1", 8000));
         assertThat(one.peers().getFirst().incarnations()).containsExactly(7L, 8L);
 

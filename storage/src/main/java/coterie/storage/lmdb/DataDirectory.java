@@ -102,15 +102,15 @@ public final class DataDirectory implements AutoCloseable {
         return label.shards();
     }
 
-    /** From now on older programs reject the directory, since it may hold what they would drop. */
-    public void finishUpgrade() throws IOException {
-        label = label.renew(path, DirectoryLabel.FORMAT_OF_SECOND_RELEASE);
-    }
-
-    /** From now on version 0.2.0 rejects the directory, since it would skip metadata commands. */
-    public void useNewestFormat() throws IOException {
-        label = label.renew(path, DirectoryLabel.FORMAT);
-        shards.forEach(shard -> shard.engine().logDeltas());
+    /** Makes releases that do not know the format reject the directory. The format never falls. */
+    public void raiseFormat(int format) throws IOException {
+        if (format > DirectoryLabel.FORMAT) {
+            throw new IllegalArgumentException("directory format " + format + " is unknown");
+        }
+        label = label.renew(path, format);
+        if (format >= DirectoryLabel.FORMAT_WITH_DELTAS) {
+            shards.forEach(shard -> shard.engine().logDeltas());
+        }
     }
 
     /** The random id of this very directory. */
@@ -201,7 +201,7 @@ public final class DataDirectory implements AutoCloseable {
                         random);
         DurableFile.syncDirectory(path);
         shards.add(opened);
-        if (label.format() >= DirectoryLabel.FORMAT) {
+        if (label.format() >= DirectoryLabel.FORMAT_WITH_DELTAS) {
             opened.engine().logDeltas();
         }
         return opened.engine();

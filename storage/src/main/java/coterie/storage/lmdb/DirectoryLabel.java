@@ -34,15 +34,11 @@ record DirectoryLabel(
 
     static final String FILE_NAME = "coterie.folder";
 
-    /** The newest format. Its cluster metadata may have format 5. */
-    static final int FORMAT = 4;
+    /** The newest format that this build reads. */
+    static final int FORMAT = 5;
 
-    /**
-     * The version of the directory's layout that this program writes, and the newest that it reads.
-     * Format 1 is that of shards without a commit log, format 2 of those without cells; an older
-     * program would drop what it does not know.
-     */
-    static final int FORMAT_OF_SECOND_RELEASE = 3;
+    /** The first format whose commit log may omit the values of a previous record. */
+    static final int FORMAT_WITH_DELTAS = 4;
 
     /** The format that a directory keeps while version 0.1.0 may have to open it again. */
     static final int FORMAT_OF_FIRST_RELEASE = 2;

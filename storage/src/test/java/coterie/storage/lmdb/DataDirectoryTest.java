@@ -130,7 +130,7 @@ final class DataDirectoryTest {
         assertThat(Files.readString(path().resolve(DirectoryLabel.FILE_NAME))).contains("format 2");
         assertThat(DirectoryLabel.read(path())).isEqualTo(label);
         try (DataDirectory directory = open(CLUSTER, N1, SETTINGS)) {
-            directory.finishUpgrade();
+            directory.raiseFormat(3);
         }
         open(CLUSTER, N1, SETTINGS).close();
         assertThat(DirectoryLabel.read(path()).format()).isEqualTo(3);
@@ -144,7 +144,7 @@ final class DataDirectoryTest {
         assertRejected(
                 () -> open(CLUSTER, N1, SETTINGS),
                 Reason.NEWER_FORMAT,
-                "has format 5, but this version supports only formats up to");
+                "has format 6, but this version supports only formats up to");
     }
 
     @Test

@@ -1,0 +1,26 @@
+package coterie.http.edge;
+
+import coterie.replication.agreed.ClusterVersion;
+import coterie.replication.api.Failure;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.Key;
+
+/** Rejects requests for features that the cluster's version does not have yet. */
+public final class VersionGate {
+
+    private VersionGate() {}
+
+    public static void require(ClusterView cluster, ClusterVersion version, String feature) {
+        if (!cluster.agreed().supports(version)) {
+            throw new RequestRejectedException(
+                    Problem.notReady(Failure.NotReady.untilUpgrade(feature).reason()));
+        }
+    }
+
+    /** Keeps a bucket name or pattern that version 0.2.0 cannot parse out of the metadata log. */
+    public static void requireForName(ClusterView cluster, String bucket) {
+        if (Key.hasCollections(bucket)) {
+            require(cluster, ClusterVersion.V0_3, "a bucket name that ends in '@'");
+        }
+    }
+}
