@@ -1,6 +1,5 @@
 package coterie.replication.request;
 
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
@@ -90,7 +89,7 @@ public final class Coordinator {
 
     /** Whether a session's request comes before changes of n are remembered. */
     private boolean isEarly(Quorum.@Nullable Kind kind) {
-        return kind == Quorum.Kind.SESSION && !shard.rings().agreed().supports(ClusterVersion.V0_2);
+        return kind == Quorum.Kind.SESSION && !shard.rings().agreed().strong().hasCopies();
     }
 
     /** Lets such a request wait, as one of those in flight. */

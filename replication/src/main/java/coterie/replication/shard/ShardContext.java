@@ -1,6 +1,5 @@
 package coterie.replication.shard;
 
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.Failure;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongRequest;
@@ -207,7 +206,7 @@ public final class ShardContext {
      */
     public void awaitCopies(
             long timeoutNanos, Consumer<? super Failure> failed, LongConsumer withTimeLeft) {
-        if (rings.agreed().supports(ClusterVersion.V0_2)) {
+        if (rings.agreed().strong().hasCopies()) {
             withTimeLeft.accept(timeoutNanos);
         } else if (timeoutNanos <= PAUSE_NANOS) {
             failed.accept(
