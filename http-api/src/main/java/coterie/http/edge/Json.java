@@ -38,6 +38,12 @@ public final class Json {
     /** Within the parser's messages: it names its own settings where it has no file to name. */
     private static final Pattern SOURCE = Pattern.compile("\\[Source: [^\\]]*; (line: [^\\]]*)]");
 
+    /** The parser's references to its own settings and classes, which no client can change. */
+    private static final Pattern PARSER_ADVICE =
+            Pattern.compile(
+                    "(: enable `| \\(consider enabling `| \\(not recognized as one| \\(bound as `).*"
+                            + "|, from `StreamReadConstraints[^`]*`");
+
     private static final DateTimeFormatter MILLIS =
             new DateTimeFormatterBuilder().appendInstant(3).toFormatter(Locale.ROOT);
 
@@ -82,9 +88,16 @@ public final class Json {
 
     /** Why a body is rejected that the parser could not read. */
     public static RequestRejectedException notJson(IOException e) {
-        String why = e instanceof JsonProcessingException json ? json.getOriginalMessage() : "";
-        return RequestRejectedException.badRequest(
-                "the body is not JSON: " + SOURCE.matcher(why).replaceAll("$1"));
+        return RequestRejectedException.badRequest("the body is not JSON: " + reason(e));
+    }
+
+    /** The parser's message, for the author of the text. */
+    public static String reason(IOException e) {
+        String why =
+                e instanceof JsonProcessingException json
+                        ? json.getOriginalMessage()
+                        : "invalid encoding";
+        return PARSER_ADVICE.matcher(SOURCE.matcher(why).replaceAll("$1")).replaceAll("");
     }
 
     /**

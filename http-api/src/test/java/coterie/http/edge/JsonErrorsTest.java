@@ -1,0 +1,34 @@
+package coterie.http.edge;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class JsonErrorsTest {
+
+    @Test
+    void errorsDoNotMentionTheSettingsOfTheParser() {
+        for (String text :
+                List.of(
+                        "[NaN]",
+                        "[-Infinity]",
+                        "[+1]",
+                        "// a\n{}",
+                        "{} {}",
+                        "\u001e{}",
+                        "{]",
+                        "[".repeat(2_000),
+                        "1".repeat(2_000))) {
+            RequestRejectedException rejection =
+                    catchThrowableOfType(
+                            RequestRejectedException.class,
+                            () -> Json.object(text.getBytes(UTF_8)));
+            assertThat(rejection.problem().detail())
+                    .matches("the body is not JSON: .{10,}")
+                    .doesNotContain("`", "Feature");
+        }
+    }
+}
