@@ -3,12 +3,15 @@ package coterie.cli;
 import coterie.config.FileProblem;
 import coterie.http.keys.BatchRoute;
 import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Set;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -20,7 +23,8 @@ import picocli.CommandLine.Spec;
         name = "batch",
         description = {
             "Runs many reads, writes and deletes of ordinary keys.",
-            "FILE has up to 1000 requests, one per line, in JSON. The command prints one result per line, and exits"
+            "FILE has up to 1000 requests in JSON: one per line, in an array, or as {\"requests\":[...]}."
+                    + " The command prints one result per line, and exits"
                     + " with 1 if a request failed. A missing key is not a failure."
         },
         footer = "coterie batch requests.jsonl",
@@ -73,6 +77,37 @@ final class BatchCommand implements Subcommand {
         return 0;
     }
 
+    /** Each request stays on its line, so that the node's errors name lines of the file. */
+    private static byte[] asLines(byte[] json) throws IOException {
+        LookaheadReader text = new LookaheadReader(new ByteArrayInputStream(json));
+        RecordReader requests =
+                new JsonRecordReader(
+                        text,
+                        new JsonRecordReader.Envelope(
+                                "requests",
+                                "an object with 'op', 'bucket' and 'key'",
+                                BatchCommand::rejectOtherFields));
+        ByteArrayOutputStream lines = new ByteArrayOutputStream(json.length);
+        long line = 1;
+        for (RecordReader.Found found = requests.next(); found != null; found = requests.next()) {
+            for (; line < found.line(); line++) {
+                lines.write('\n');
+            }
+            lines.writeBytes(found.json());
+            line = text.place().line();
+        }
+        return lines.toByteArray();
+    }
+
+    private static void rejectOtherFields(Set<String> fields) {
+        if (!fields.isEmpty()) {
+            throw new ProblemException(
+                    "bad-request: the document has '"
+                            + fields.iterator().next()
+                            + "', but may have only 'requests'");
+        }
+    }
+
     private byte[] body() {
         try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
             byte[] body = new LookaheadReader(in).ahead().readNBytes(BatchRoute.MAX_BYTES + 1);
@@ -84,7 +119,7 @@ final class BatchCommand implements Subcommand {
                                 + BatchRoute.MAX_BYTES
                                 + " bytes");
             }
-            return body;
+            return asLines(body);
         } catch (IOException e) {
             throw new ParameterException(
                     command.commandLine(), "cannot read " + file + ": " + FileProblem.reason(e), e);

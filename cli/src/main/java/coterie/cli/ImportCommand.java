@@ -79,7 +79,7 @@ final class ImportCommand implements Subcommand {
             names = "--table",
             description =
                     "BUCKET is an existing DynamoDB table, and each FILE is a data file or the"
-                            + " directory of a DynamoDB export")
+                            + " directory of a DynamoDB export, or the output of 'aws dynamodb scan'")
     private boolean isTable;
 
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
@@ -130,10 +130,10 @@ final class ImportCommand implements Subcommand {
                         command.commandLine(), option + " cannot be used with --table");
             }
         }
-        List<Path> paths = new ArrayList<>();
+        List<TableExportFiles.ItemFile> itemFiles = new ArrayList<>();
         for (String given : files) {
             file = given;
-            paths.addAll(TableExportFiles.of(Path.of(given)));
+            itemFiles.addAll(TableExportFiles.of(Path.of(given)));
         }
         try (TableImport table =
                 new TableImport(
@@ -141,13 +141,14 @@ final class ImportCommand implements Subcommand {
                         bucket,
                         mayContinue,
                         TableImport.BACKOFF)) {
-            for (Path path : paths) {
-                file = path.toString();
+            for (TableExportFiles.ItemFile data : itemFiles) {
+                file = data.path().toString();
                 System.err.println("reading " + file);
                 try (InputStream in = open()) {
-                    table.read(in);
+                    table.read(in, data);
                 }
             }
+            table.requireComplete();
             return table.hasRejections() ? 1 : 0;
         }
     }

@@ -2,25 +2,58 @@ package coterie.cli;
 
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.core.io.JsonEOFException;
+import java.io.ByteArrayInputStream;
 import java.io.IOException;
+import java.io.InputStream;
+import java.io.SequenceInputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.LinkedHashSet;
+import java.util.Set;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Reads a sequence of JSON objects. Objects may share a line, span several lines, be separated by
- * blank lines, or be enclosed in arrays.
+ * blank lines, or be enclosed in arrays or in an {@link Envelope}.
  */
 final class JsonRecordReader implements RecordReader {
 
     private static final Pattern QUOTED = Pattern.compile("'.+?'");
 
+    /** Lets a new parser continue at the closing bracket of an envelope's array. */
+    private static final byte[] ENVELOPE_START = "{\"\":[".getBytes(StandardCharsets.US_ASCII);
+
+    /**
+     * An object that holds records in an array. It is streamed, so it may have any size.
+     *
+     * @param field the name of the array
+     * @param expected describes the input, for a file that is not JSON
+     * @param onEnd gets the names of the envelope's other fields that are not null
+     */
+    record Envelope(String field, String expected, Consumer<Set<String>> onEnd) {}
+
     private final LookaheadReader text;
+    private final @Nullable Envelope envelope;
+    private final Set<String> envelopeFields = new LinkedHashSet<>();
     private LookaheadReader.@Nullable Place array;
+    private LookaheadReader.@Nullable Place openEnvelope;
 
     JsonRecordReader(LookaheadReader text) {
+        this(text, null);
+    }
+
+    JsonRecordReader(LookaheadReader text, @Nullable Envelope envelope) {
         this.text = text;
+        this.envelope = envelope;
+    }
+
+    /** Whether the last record came from an envelope. */
+    boolean isInEnvelope() {
+        return openEnvelope != null;
     }
 
     /** Whether what comes first looks like JSON, or nothing comes. */
@@ -62,9 +95,7 @@ final class JsonRecordReader implements RecordReader {
     @Override
     public @Nullable Found next() throws IOException {
         int first = skipSeparators(text, true);
-        while (first == (array == null ? '[' : ']')) {
-            array = array == null ? text.place() : null;
-            text.skip(1);
+        while (skipEnclosure(first)) {
             first = skipSeparators(text, true);
         }
         LookaheadReader.Place place = text.place();
@@ -74,19 +105,89 @@ final class JsonRecordReader implements RecordReader {
             return new Found(place.line(), text.take(length));
         }
         if (first >= 0) {
-            boolean isHead = place.line() == 1;
-            String hint = isHead ? "; for CSV use --key-field" : "";
-            throw notJson(place, "expected an object" + hint, place);
+            String hint = place.line() == 1 && array == null ? "; for CSV use --key-field" : "";
+            String expected = envelope == null ? "an object" + hint : envelope.expected();
+            throw notJson(place, "expected " + expected, place);
         }
-        LookaheadReader.Place open = array;
+        LookaheadReader.Place open = isInEnvelope() ? openEnvelope : array;
         if (open != null) {
             array = null;
+            openEnvelope = null;
             throw notJson(
                     open,
                     "the array that begins here is not closed; the file may be truncated",
                     open);
         }
         return null;
+    }
+
+    /** The bracket that may come next. */
+    private char bracket() {
+        return array == null && !isInEnvelope() ? '[' : ']';
+    }
+
+    /** Consumes the start or end of an array or envelope, if one comes next. */
+    private boolean skipEnclosure(int first) throws IOException {
+        if (first != bracket()) {
+            return first == '{' && envelope != null && !isInEnvelope() && enter(envelope);
+        }
+        if (envelope != null && isInEnvelope()) {
+            leave(envelope);
+        } else {
+            array = array == null ? text.place() : null;
+            text.skip(1);
+        }
+        return true;
+    }
+
+    private boolean enter(Envelope expected) throws IOException {
+        envelopeFields.clear();
+        try (JsonParser parser = ObjectLine.FACTORY.createParser(text.ahead())) {
+            parser.nextToken();
+            return skipToRecords(parser, expected, 0);
+        } catch (JsonProcessingException e) {
+            throw syntaxError(text.place(), e, 0);
+        }
+    }
+
+    private void leave(Envelope expected) throws IOException {
+        openEnvelope = null;
+        InputStream rest =
+                new SequenceInputStream(new ByteArrayInputStream(ENVELOPE_START), text.ahead());
+        try (JsonParser parser = ObjectLine.FACTORY.createParser(rest)) {
+            parser.nextToken();
+            parser.nextValue();
+            parser.skipChildren();
+            if (!skipToRecords(parser, expected, ENVELOPE_START.length)) {
+                text.skip((int) parser.currentLocation().getByteOffset() - ENVELOPE_START.length);
+                expected.onEnd().accept(envelopeFields);
+            }
+        } catch (JsonProcessingException e) {
+            throw syntaxError(text.place(), e, ENVELOPE_START.length);
+        }
+    }
+
+    /**
+     * Consumes the fields up to the array of records, or nothing if the object ends first.
+     *
+     * @param prefixBytes how much of the parser's input precedes the text
+     */
+    private boolean skipToRecords(JsonParser parser, Envelope expected, int prefixBytes)
+            throws IOException {
+        for (String name = parser.nextFieldName(); name != null; name = parser.nextFieldName()) {
+            JsonToken value = parser.nextToken();
+            if (value == JsonToken.START_ARRAY && name.equals(expected.field())) {
+                text.skip((int) parser.currentLocation().getByteOffset() - prefixBytes - 1);
+                openEnvelope = text.place();
+                text.skip(1);
+                return true;
+            }
+            if (value != JsonToken.VALUE_NULL) {
+                envelopeFields.add(name);
+            }
+            parser.skipChildren();
+        }
+        return false;
     }
 
     /** How long the object is that begins here. */
@@ -96,13 +197,18 @@ final class JsonRecordReader implements RecordReader {
             parser.skipChildren();
             return (int) parser.currentLocation().getByteOffset();
         } catch (JsonProcessingException e) {
-            int offset = e.getLocation() == null ? 0 : (int) e.getLocation().getByteOffset();
-            String why =
-                    e instanceof JsonEOFException
-                            ? "the file ends inside the object"
-                            : reason(e.getOriginalMessage());
-            throw notJson(begin, why, text.place(offset));
+            throw syntaxError(begin, e, 0);
         }
+    }
+
+    private ProblemException syntaxError(
+            LookaheadReader.Place begin, JsonProcessingException e, int prefixBytes) {
+        int offset = e.getLocation() == null ? 0 : (int) e.getLocation().getByteOffset();
+        String why =
+                e instanceof JsonEOFException
+                        ? "the file ends inside the object"
+                        : reason(e.getOriginalMessage());
+        return notJson(begin, why, text.place(offset - prefixBytes));
     }
 
     /** Jackson's messages are for programmers; only the offending text is kept. */
@@ -122,11 +228,7 @@ final class JsonRecordReader implements RecordReader {
         int end = separators(text, length, false);
         int next = text.peek(end);
         boolean isRight =
-                next < 0
-                        || next == '\n'
-                        || next == '\r'
-                        || next == '{'
-                        || next == (array == null ? '[' : ']');
+                next < 0 || next == '\n' || next == '\r' || next == '{' || next == bracket();
         if (!isRight) {
             throw notJson(begin, "unexpected text follows the object", text.place(end));
         }
@@ -150,6 +252,7 @@ final class JsonRecordReader implements RecordReader {
             next = skipSeparators(text, false);
         } while (next >= 0 && isObject && (next != '{' || text.place().column() > column));
         array = next < 0 ? null : array;
+        openEnvelope = next < 0 ? null : openEnvelope;
         return last;
     }
 }

@@ -1,8 +1,13 @@
 package coterie.cli;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
 import com.fasterxml.jackson.databind.node.ArrayNode;
+import coterie.http.edge.Json;
 import coterie.replication.shard.Backoff;
+import java.io.BufferedInputStream;
 import java.io.IOException;
 import java.io.InputStream;
 import java.time.Duration;
@@ -10,6 +15,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Queue;
+import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ExecutorService;
@@ -19,7 +25,7 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Writes the items of a DynamoDB export to a table, in concurrent batches. */
+/** Writes the items of a DynamoDB export or scan to a table, in concurrent batches. */
 final class TableImport implements AutoCloseable {
 
     /** Consecutive attempts that store nothing of a batch. */
@@ -36,6 +42,12 @@ final class TableImport implements AutoCloseable {
 
     private static final int PROGRESS_ITEMS = 10_000;
 
+    private static final String FORMATS =
+            "DynamoDB JSON: {\"Item\":{...}} as in a full export,"
+                    + " or {\"Items\":[...]} as from 'aws dynamodb scan --output json'";
+
+    private static final JsonMapper MAPPER = new JsonMapper();
+
     private final DynamoClient client;
     private final String table;
     private final boolean mayContinue;
@@ -44,6 +56,9 @@ final class TableImport implements AutoCloseable {
     private final Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
     private final AtomicLong stored = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
+    private final List<String> incomplete = new ArrayList<>();
+    private boolean hasInput;
+    private boolean hasMorePages;
 
     /** Fails unless the table exists. */
     TableImport(DynamoClient client, String table, boolean mayContinue, Backoff backoff) {
@@ -55,10 +70,48 @@ final class TableImport implements AutoCloseable {
     }
 
     /** Returns when all items of the file are stored. */
+    void read(InputStream in, TableExportFiles.ItemFile file) throws IOException {
+        long before = stored.get() + rejected.get();
+        BufferedInputStream buffered = new BufferedInputStream(in);
+        buffered.mark(1);
+        hasInput |= buffered.read() >= 0 || file.items().isPresent();
+        buffered.reset();
+        read(buffered);
+        long items = stored.get() + rejected.get() - before;
+        long expected = file.items().orElse(items);
+        if (items != expected) {
+            incomplete.add(
+                    "%s has %s items, but the manifest lists %s; download it again"
+                            .formatted(file.path(), items, expected));
+        }
+    }
+
+    /** Fails if the files that were read are known to lack items. */
+    void requireComplete() {
+        if (!hasInput) {
+            incomplete.add("the input is empty; expected " + FORMATS);
+        }
+        if (hasMorePages) {
+            incomplete.add(
+                    "the scan has more pages, because its last one has a LastEvaluatedKey or NextToken;"
+                            + " give all pages in order, or scan without --max-items, --limit and --no-paginate");
+        }
+        if (!incomplete.isEmpty()) {
+            throw new ProblemException("incomplete: " + String.join("\n", incomplete));
+        }
+    }
+
+    private void pageEnded(Set<String> fields) {
+        hasMorePages = fields.contains("LastEvaluatedKey") || fields.contains("NextToken");
+    }
+
     void read(InputStream in) throws IOException {
         List<RecordReader.Found> batch = new ArrayList<>();
         try {
-            RecordReader records = new JsonRecordReader(new LookaheadReader(in));
+            JsonRecordReader records =
+                    new JsonRecordReader(
+                            new LookaheadReader(in),
+                            new JsonRecordReader.Envelope("Items", FORMATS, this::pageEnded));
             long bytes = 0;
             for (RecordReader.Found line = next(records); line != null; line = next(records)) {
                 if (batch.size() == MAX_BATCH_ITEMS
@@ -66,7 +119,7 @@ final class TableImport implements AutoCloseable {
                     submit(batch);
                     bytes = 0;
                 }
-                batch.add(line);
+                batch.add(records.isInEnvelope() ? asExported(line) : line);
                 bytes += line.json().length;
             }
         } finally {
@@ -74,6 +127,11 @@ final class TableImport implements AutoCloseable {
             submit(batch);
             awaitAllBut(0);
         }
+    }
+
+    private static RecordReader.Found asExported(RecordReader.Found item) {
+        String json = "{\"Item\":" + new String(item.json(), UTF_8) + "}";
+        return new RecordReader.Found(item.line(), json.getBytes(UTF_8));
     }
 
     boolean hasRejections() {
@@ -132,10 +190,15 @@ final class TableImport implements AutoCloseable {
     }
 
     private static JsonNode putRequest(RecordReader.Found line) {
-        JsonNode json = KeyPages.parse(line.json());
+        JsonNode json;
+        try {
+            json = MAPPER.readTree(line.json());
+        } catch (IOException e) {
+            throw (ProblemException)
+                    new ProblemException("bad-line: " + Json.reason(e)).initCause(e);
+        }
         if (json.size() != 1 || !json.has("Item")) {
-            throw new ProblemException(
-                    "bad-line: expected an object with only the field 'Item', as in a full export");
+            throw new ProblemException("bad-line: expected " + FORMATS);
         }
         return json;
     }

@@ -24,6 +24,7 @@ import coterie.config.SettingSources;
 import coterie.verify.Canary;
 import coterie.verify.VerificationResults;
 import java.io.ByteArrayInputStream;
+import java.io.IOException;
 import java.io.InputStream;
 import java.math.BigDecimal;
 import java.nio.file.Files;
@@ -341,6 +342,26 @@ class JavaClientTest {
                 .contains("\"1970-01-01T00:00:00.001Z\"", "\"2040-01-02\"", "\"PT5M\"");
         assertThat(Codec.json(Order.class).decoder().apply(json)).isEqualTo(order);
         assertThat(Codec.json(Older.class).decoder().apply(json).at()).isEqualTo(order.at());
+    }
+
+    private Ended batch(String text) throws IOException {
+        return cluster.run(0, "batch", Files.writeString(directory.resolve("batch.json"), text));
+    }
+
+    @Test
+    void batchTakesLinesArraysAndTheApiDocumentAndNamesTheWrongLine() throws IOException {
+        String get = "{\"op\":\"get\",\r\n\"bucket\":\"b\",\"key\":\"absent\"}";
+        for (String form : List.of("{\"requests\":[\n%s,\n%s]}", "[\n%s,\n%s]", "\n%s\n\uFEFF%s")) {
+            assertThat(batch(form.formatted(get, get)).printed().lines()).hasSize(2);
+            assertThat(batch(form.formatted(get, "{\"op\":\"x\"}")).err()).contains("line 4");
+            assertThat(batch(form.formatted(get, "{\"json\":NaN}")).err())
+                    .contains("line 4", "NaN")
+                    .doesNotContain("Feature");
+        }
+        assertThat(batch("{\"requests\":[" + get + "],\"atomic\":true}").err())
+                .contains("'atomic'");
+        assertThat(batch("op,key\n").err()).contains("not JSON").doesNotContain("--key-field");
+        assertThat(batch("").err()).contains("has no request");
     }
 
     @Test

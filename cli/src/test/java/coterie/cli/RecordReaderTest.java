@@ -185,6 +185,23 @@ class RecordReaderTest {
     }
 
     @Test
+    void anEnvelopeMayBeLargerThanTheMemoryForARecord() throws IOException {
+        String item = "{\"Items\":[\"" + "é".repeat(100) + "\"]}";
+        String text =
+                "{\"a\":{},\"Items\":[" + (item + ",").repeat(999) + item + "],\"b\":1,\"c\":null}";
+        List<String> fields = new ArrayList<>();
+        RecordReader records =
+                new JsonRecordReader(
+                        new LookaheadReader(file(text), 1_000),
+                        new JsonRecordReader.Envelope("Items", "items", fields::addAll));
+        for (int i = 0; i < 1_000; i++) {
+            assertThat(records.next().json()).asString(StandardCharsets.UTF_8).isEqualTo(item);
+        }
+        assertThat(records.next()).isNull();
+        assertThat(fields).containsExactly("a", "b");
+    }
+
+    @Test
     void eachRecordKnowsTheLineInWhichItBegins() throws IOException {
         String objects = "{}\r\n\r\n{\r\n}{}\r{}";
         assertThat(all(file(objects), null).stream().map(RecordReader.Found::line).toList())

@@ -15,9 +15,11 @@ import java.net.InetSocketAddress;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.function.Function;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -67,7 +69,8 @@ class TableImportTest {
         }
         Files.writeString(
                 directory.resolve("id/manifest-files.json"),
-                "{\"dataFileS3Key\":\"AWSDynamoDB/id/data/" + file.getFileName() + "\"}\n",
+                "{\"itemCount\":%s,\"dataFileS3Key\":\"AWSDynamoDB/id/data/%s\"}\n"
+                        .formatted(lines.lines().count(), file.getFileName()),
                 StandardOpenOption.CREATE,
                 StandardOpenOption.APPEND);
         return file;
@@ -88,6 +91,93 @@ class TableImportTest {
         Files.delete(first);
         assertThat(run("import", "--table", "whole", directory).err())
                 .contains("a.json.gz, which is missing");
+    }
+
+    private static void assertFails(Ended ended, int status, String... messages) {
+        assertThat(ended.err()).contains(messages);
+        assertThat(ended.status()).isEqualTo(status);
+    }
+
+    @Test
+    void anIncompleteDownloadDoesNotPassForTheTable() throws IOException {
+        TestTables.create(api, "cut", 0);
+        Function<Path, Ended> load = path -> run("import", "--table", "cut", path);
+        export("a", lines(0, 2));
+        Path second = export("b", lines(2, 5));
+        Path manifest = directory.resolve("id/manifest-files.json");
+        load.apply(directory.resolve("id/data")).printed();
+
+        Files.writeString(second, "");
+        assertFails(load.apply(directory), 2, "b.json.gz is empty");
+        assertFails(load.apply(second), 2, "b.json.gz is empty");
+        Files.writeString(second, lines(2, 4));
+        assertFails(load.apply(directory), 1, "b.json.gz has 2 items", "lists 3");
+
+        Files.writeString(manifest, Files.readAllLines(manifest).getFirst());
+        assertFails(load.apply(directory), 2, "does not list", "b.json.gz");
+        Files.delete(second);
+        Files.writeString(directory.resolve("id/manifest-summary.json"), "{\"itemCount\":5}");
+        assertFails(load.apply(directory), 2, "lists 2 items", "counts 5");
+        Files.writeString(manifest, "{\"itemCo");
+        assertFails(load.apply(directory), 2, "manifest-files.json is corrupt");
+        Files.delete(manifest);
+        assertFails(load.apply(directory), 2, "no manifest-files.json", "name the data files");
+    }
+
+    /** A page with one item, and other fields before and after it. */
+    private static String page(String before, int item, String after) {
+        return "{%s\"Items\": [\n %s\n]%s}\n"
+                .formatted(
+                        before,
+                        KeyPages.parse(TestTables.line(item).getBytes(UTF_8))
+                                .get("Item")
+                                .toPrettyString(),
+                        after);
+    }
+
+    private Ended importTexts(String table, String... texts) throws IOException {
+        List<Object> arguments = new ArrayList<>(List.of("import", "--table", table));
+        for (String text : texts) {
+            arguments.add(Files.writeString(directory.resolve(arguments.size() + ".json"), text));
+        }
+        return run(arguments.toArray());
+    }
+
+    @Test
+    void aScanIsImportedAndFailsUnlessItsLastPageIsGiven() throws IOException {
+        TestTables.create(api, "scan", 0);
+        String first = page("\"LastEvaluatedKey\":{\"p\":{\"N\":\"1\"}},", 1, "");
+        String second = page("", 2, ",\"NextToken\":\"abc\"");
+        String last = page("\"Count\":1,", 3, ",\"LastEvaluatedKey\":null");
+
+        assertThat(importTexts("scan", first + second, last).status()).isZero();
+        assertThat(TestTables.count(api, "scan")).isEqualTo(3);
+        importTexts("scan", "[" + first + ",{\"Items\":[]}]").printed();
+        assertFails(importTexts("scan", first), 1, "imported 1", "more pages");
+        assertFails(importTexts("scan", first, second), 1, "imported 2", "more pages");
+        for (int missing : List.of(1, 0)) {
+            assertFails(
+                    importTexts("scan", last.substring(0, last.indexOf(']') + 1 - missing)),
+                    1,
+                    "is not JSON");
+        }
+        assertFails(importTexts("scan", "{\"Items\":[\n{}]}"), 1, "Validation", "(line 2)");
+    }
+
+    @Test
+    void otherInputGetsAdviceThatAppliesToTables() throws IOException {
+        TestTables.create(api, "other", 0);
+        for (String text : List.of("p,g\n1,tea\n", "{\"p\":1}", "$ion_1_0 {Item:{p:1.}}")) {
+            Ended ended = importTexts("other", text);
+            assertFails(ended, 1, "aws dynamodb scan");
+            assertThat(ended.err()).doesNotContain("--key-field");
+        }
+        assertFails(importTexts("other", ""), 1, "the input is empty");
+        assertFails(
+                importTexts("other", "{\"Item\":" + "[".repeat(2_000) + "]".repeat(2_000) + "}"),
+                1,
+                "bad-line",
+                "depth");
     }
 
     @Test
