@@ -66,6 +66,7 @@
         <picocli.version>4.7.7</picocli.version>
         <selenium.version>4.53.0</selenium.version>
         <slf4j.version>2.0.17</slf4j.version>
+        <snakeyaml.version>2.5</snakeyaml.version>
         <spring-security.version>7.2.1</spring-security.version>
         <vertx.version>5.2.3</vertx.version>
 
@@ -274,6 +275,12 @@
                         <artifactId>error_prone_annotations</artifactId>
                     </exclusion>
                 </exclusions>
+            </dependency>
+            <!-- The version that jackson-dataformat-yaml asks for. Vert.x names an older one. -->
+            <dependency>
+                <groupId>org.yaml</groupId>
+                <artifactId>snakeyaml</artifactId>
+                <version>${snakeyaml.version}</version>
             </dependency>
             <dependency>
                 <groupId>org.lmdbjava</groupId>
