@@ -1,9 +1,11 @@
 # mvn -B -DskipTests package && docker build -t coterie packaging
-FROM eclipse-temurin:25-jre AS unpacked
+ARG BASE=eclipse-temurin:25.0.5.1_2-jre-noble@sha256:2ec98aa522c472deadfd2b7c5b39bca680e33ef522a53a72f10789bdf89a6bb5
+
+FROM $BASE AS unpacked
 ADD target/coterie-*.tar.gz /unpacked/
 RUN mv /unpacked/coterie-* /opt/coterie
 
-FROM eclipse-temurin:25-jre
+FROM $BASE
 # The scripts in kubernetes/ need curl.
 RUN apt-get update && apt-get install -y --no-install-recommends curl && rm -rf /var/lib/apt/lists/* \
     && useradd --uid 8101 --home-dir /var/lib/coterie coterie \

@@ -1,4 +1,4 @@
-# docs/installing.md says how to use this. It needs the Secret "coterie", with the keys secret and root-token.
+# docs/installing.md says how to use this. It needs the Secret "coterie", with secret, root-token and dynamodb-key.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: coterie}
@@ -78,6 +78,8 @@ spec:
       serviceAccountName: coterie
       # The Services' variables would look like settings.
       enableServiceLinks: false
+      # As process 1, a node would lose a SIGTERM that arrives before the JVM has installed its handler.
+      shareProcessNamespace: true
       # For handing the data over; an ordinary stop takes seconds.
       terminationGracePeriodSeconds: 21600
       securityContext:
@@ -106,6 +108,8 @@ spec:
             - {name: FOUNDING, valueFrom: {configMapKeyRef: {name: coterie, key: founding}}}
             - {name: COTERIE_CONFIG, value: /etc/coterie/coterie.yaml}
             - {name: COTERIE_ROOT_TOKEN_FILE, value: /run/coterie/root-token}
+            # The setting dynamodb.key-file. It is here so that start.sh can drop it if the Secret lacks the key.
+            - {name: COTERIE_DYNAMODB_KEY_FILE, value: /run/coterie/dynamodb-key}
           ports:
             - {name: http, containerPort: 8101}
             - {name: peer, containerPort: 9101}

@@ -1,9 +1,17 @@
 #!/bin/sh
 # Runs the node of a StatefulSet's pod. The first three bootstrap the cluster, and later ones join it.
 set -eu
+# Process 1 ignores the signals that it does not handle.
+trap 'exit 0' TERM INT
 . "$(dirname "$0")/pod.sh"
 address=$(host_of "$ordinal"):9101
 contact=$((ordinal == 0 ? 1 : 0))
+
+# A Secret that was created for 0.3.0 or earlier lacks this key.
+if [ -n "${COTERIE_DYNAMODB_KEY_FILE:-}" ] && [ ! -e "$COTERIE_DYNAMODB_KEY_FILE" ]; then
+    echo "coterie: $COTERIE_DYNAMODB_KEY_FILE is missing; add it to the Secret to use DynamoDB access keys" >&2
+    unset COTERIE_DYNAMODB_KEY_FILE
+fi
 
 ca=$(coterie config print | sed -n 's/^tls\.ca: "\(.*\)"  *# .*/\1/p')
 echo "${ca:+${COTERIE_CA:-$ca}}" >"$ca_note"
@@ -29,7 +37,9 @@ if [ -z "$id" ] && [ "$ordinal" -lt 3 ] && [ "$FOUNDING" = true ]; then
 elif [ -z "$id" ]; then
     until ask_cluster; do
         echo "coterie: the volume is empty, and no other member responds; retrying" >&2
-        sleep 5
+        # Unlike sleep, wait is interrupted by a trap.
+        sleep 5 &
+        wait $!
     done
     # A member at this address has lost its volume, and keeps its id. Ids of former members cannot be reused.
     id=$(printf %s "$members" | tr -d ' \n' | tr '{' '\n' | grep -F "\"peer\":\"$address\"" |

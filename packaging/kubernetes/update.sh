@@ -1,10 +1,25 @@
 #!/bin/sh
-# update.sh [KUBECTL-OPTION...]: restarts outdated pods, and never a ready pod while another is down.
-# Run it after each change of the pod template. It is safe to interrupt and to run again.
+# update.sh [KUBECTL-OPTION...]: restarts outdated pods, and a ready pod only while the cluster is safe.
+# Run it after each change of the pod template or the ConfigMap. It is safe to interrupt and to run again.
 set -eu
 name=${STATEFULSET:-coterie}
 pod_line='{.metadata.name} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}'
 set_line='{.metadata.generation}:{.status.observedGeneration}:{.status.updateRevision}'
+# Runs in a pod, whose image may be too old to have pod.sh.
+get_safety='ca=$(cat "${TMPDIR:-/tmp}/coterie-ca" 2>/dev/null)
+sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TOKEN_FILE" |
+    curl -fsS --noproxy "*" --max-time 30 ${ca:+--cacert "$ca"} -H @- \
+        "http${ca:+s}://$POD_NAME.$PEER_DOMAIN:${COTERIE_HTTP##*:}/v1/cluster/safety"'
+
+# With their checksum in the pod template, changed ConfigMaps make the pods outdated.
+maps=$(kubectl "$@" get statefulset "$name" -o 'jsonpath={.spec.template.spec.volumes[*].configMap.name}')
+config=
+for map in $maps; do
+    config=$config$(kubectl "$@" get configmap "$map" --ignore-not-found -o 'jsonpath={.data}')
+done
+checksum=$(printf %s "$config" | cksum | tr -cd 0-9)
+kubectl "$@" patch statefulset "$name" \
+    -p '{"spec":{"template":{"metadata":{"annotations":{"checksum/config":"'"$checksum"'"}}}}}' >/dev/null
 
 while :; do
     state=$(kubectl "$@" get statefulset "$name" -o "jsonpath=$set_line:{.spec.replicas}:{.status.availableReplicas}")
@@ -18,17 +33,26 @@ END
     outdated=$(echo "$pods" | grep -vF " $revision " || true)
     # An outdated pod that is down goes first: the update may be what repairs it.
     next=$(echo "$outdated" | grep -v ' True' | tail -n 1)
+    obstacle="${available:-0} of $replicas pods are available"
     if [ "$generation" != "$observed" ]; then
         next=
     elif [ "$ready" = "$replicas" ] && [ "${available:-0}" = "$replicas" ] &&
         [ "$(echo "$pods" | grep -c .)" = "$replicas" ]; then
-        [ -n "$outdated" ] || break
-        next=$(echo "$outdated" | tail -n 1)
+        [ -n "$pods" ] || break
+        # A ready node may still lack writes that only the next pod has.
+        safety=$(kubectl "$@" exec "${pods%% *}" -c coterie -- sh -c "$get_safety") || safety=
+        verdict=$(printf '%s\n' "$safety" | sed -n 's/^{"verdict":"\([^"]*\)".*/\1/p')
+        reason=$(printf '%s\n' "$safety" | sed -n 's/^[^}]*"text":"\([^"]*\)".*/ \1/p')
+        obstacle="the cluster's health is ${verdict:-unknown}.$reason"
+        if [ "$verdict" = safe ]; then
+            [ -n "$outdated" ] || break
+            next=$(echo "$outdated" | tail -n 1)
+        fi
     fi
     if [ -n "$next" ]; then
         kubectl "$@" delete pod "${next%% *}"
     else
-        echo "waiting: ${available:-0} of $replicas pods are available"
+        echo "waiting: $obstacle"
     fi
     sleep 5
 done

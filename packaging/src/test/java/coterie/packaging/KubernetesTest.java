@@ -10,6 +10,10 @@ import coterie.config.NodeIdentity;
 import coterie.config.Setting;
 import coterie.config.SettingSources;
 import coterie.config.Settings;
+import coterie.console.SafetyAssessment;
+import coterie.console.SafetyAssessment.Reason;
+import coterie.console.SafetyAssessment.Verdict;
+import coterie.http.edge.Json;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -63,7 +67,7 @@ class KubernetesTest {
                 local(manifest("ConfigMap").at("/data/coterie.yaml").asText()));
         shell.run(
                 """
-                echo abcdefghijklmnopqrstuvwxyz | tee secret root-token token
+                echo abcdefghijklmnopqrstuvwxyz | tee secret root-token token dynamodb-key
                 cat >coterie <<'END'
                 #!/bin/sh
                 [ "$1" != config ] || exec cat printed
@@ -74,6 +78,7 @@ class KubernetesTest {
                 echo "$@" >>requests
                 case $* in
                     *"//$DOWN."*) exit 7 ;;
+                    */safety) grep -qx "Authorization: Bearer $(cat root-token)" && cat "$VERDICT.json" ;;
                     */scale) echo "$SCALE" ;;
                     */v1/cluster) grep -qx "Authorization: Bearer $(cat root-token)" && echo "$MEMBERS" ;;
                 esac
@@ -236,39 +241,63 @@ class KubernetesTest {
                 .hasValue(container("/resources/requests/cpu").asInt());
     }
 
-    /** Each row is what kubectl shows in one round: the available pods, then each pod's state. */
+    /**
+     * Runs update.sh, and returns what it prints.
+     *
+     * @param rounds a row for each: the available pods, the cluster's health, and each pod's state
+     */
+    private List<String> update(String configuration, String rounds) throws Exception {
+        Files.writeString(directory.resolve("rounds"), rounds);
+        for (Verdict verdict : Verdict.values()) {
+            List<Reason> reasons =
+                    List.of(new Reason(verdict, "Wait."), new Reason(Verdict.SAFE, "A note."));
+            Files.write(
+                    directory.resolve(verdict + ".json"),
+                    Json.bytes(new SafetyAssessment(verdict, reasons, List.of(), List.of())));
+        }
+        return pod("c-0")
+                .with("CONFIGURATION", configuration)
+                .run(
+                        """
+                        cat >kubectl <<'END'
+                        #!/bin/sh
+                        [ "$1" = --context=x ] && shift || exit 1
+                        IFS=, read -r available verdict pods <rounds
+                        case $* in
+                            'get statefulset'*configMap*) echo settings ;;
+                            'get configmap settings '*) echo "$CONFIGURATION" ;;
+                            'patch statefulset coterie -p '*) echo "$5" >patch ;;
+                            'get statefulset'*) echo "7:7:new:3:$available" ;;
+                            'get pods'*) echo "$pods" | tr , '\\n' ;;
+                            exec*) shift 5; VERDICT=$verdict "$@" 2>/dev/null ;;
+                            *) echo "$@" ;;
+                        esac
+                        END
+                        printf '#!/bin/sh\\nsed -i 1d rounds; test -s rounds' >sleep
+                        chmod +x kubectl sleep
+                        "$SOURCES/kubernetes/update.sh" --context=x
+                        """)
+                .lines()
+                .toList();
+    }
+
     @Test
     void anUpdateRestartsAReadyPodOnlyWhileAllOthersAreAvailable() throws Exception {
         assertThat(manifest("StatefulSet").at("/spec/updateStrategy/type").asText())
                 .isEqualTo("OnDelete");
-        String printed =
-                new Shell(directory)
-                        .with("PATH", directory + ":" + System.getenv("PATH"))
-                        .run(
-                                """
-                                cat >rounds <<'END'
-                                2,c-0 old False,c-1 old True,c-2 old True
-                                2,c-0 new False,c-1 old True,c-2 old True
-                                2,c-0 new True,c-1 old True,c-2 old True
-                                3,c-0 new True,c-1 old True,c-2 old True
-                                3,c-0 new True,c-1 old True
-                                3,c-0 new True2026-01-01,c-1 old True,c-2 new True
-                                3,c-0 new True,c-1 old True,c-2 new True
-                                3,c-0 new True,c-1 new True,c-2 new True
-                                END
-                                cat >kubectl <<'END'
-                                #!/bin/sh
-                                case $2 in
-                                    statefulset) echo "7:7:new:3:$(head -n 1 rounds | cut -d, -f1)" ;;
-                                    pods) head -n 1 rounds | cut -d, -f2- | tr , '\\n' ;;
-                                    *) echo "$@" ;;
-                                esac
-                                END
-                                printf '#!/bin/sh\\nsed -i 1d rounds; test -s rounds' >sleep
-                                chmod +x kubectl sleep
-                                "$SOURCES/kubernetes/update.sh"
-                                """);
-        assertThat(printed.lines().map(line -> line.replaceFirst(":.*", "")))
+        String rounds =
+                """
+                2,degraded,c-0 old False,c-1 old True,c-2 old True
+                2,safe,c-0 new False,c-1 old True,c-2 old True
+                2,safe,c-0 new True,c-1 old True,c-2 old True
+                3,safe,c-0 new True,c-1 old True,c-2 old True
+                3,safe,c-0 new True,c-1 old True
+                3,safe,c-0 new True2026-01-01,c-1 old True,c-2 new True
+                3,safe,c-0 new True,c-1 old True,c-2 new True
+                3,safe,c-0 new True,c-1 new True,c-2 new True
+                """;
+        assertThat(update("", rounds))
+                .map(line -> line.replaceFirst(":.*", ""))
                 .containsExactly(
                         "delete pod c-0",
                         "waiting",
@@ -278,6 +307,75 @@ class KubernetesTest {
                         "waiting",
                         "delete pod c-1",
                         "all 3 pods are up to date");
+    }
+
+    @Test
+    void anUpdateWaitsUntilTheClusterIsSafe() throws Exception {
+        Files.writeString(directory.resolve("coterie-ca"), "/tls/ca.crt\n");
+        String rounds =
+                """
+                3,degraded,c-0 old True,c-1 new True,c-2 new True
+                3,no-response,c-0 old True,c-1 new True,c-2 new True
+                3,safe,c-0 old True,c-1 new True,c-2 new True
+                3,at-risk,c-0 new True,c-1 new True,c-2 new True
+                3,safe,c-0 new True,c-1 new True,c-2 new True
+                """;
+        assertThat(update("", rounds))
+                .containsExactly(
+                        "waiting: the cluster's health is degraded. Wait.",
+                        "waiting: the cluster's health is unknown.",
+                        "delete pod c-0",
+                        "waiting: the cluster's health is at-risk. Wait.",
+                        "all 3 pods are up to date");
+        assertThat(directory.resolve("requests"))
+                .content()
+                .contains("--cacert /tls/ca.crt -H @- https://c-0.coterie-peers.ns.svc:8101/");
+    }
+
+    private JsonNode annotationsAfterUpdate(String configuration) throws Exception {
+        update(configuration, "3,safe,c-0 new True,c-1 new True,c-2 new True\n");
+        return Json.object(Files.readAllBytes(directory.resolve("patch")))
+                .requiredAt("/spec/template/metadata/annotations");
+    }
+
+    @Test
+    void anUpdateChangesThePodTemplateOnlyIfTheConfigMapHasChanged() throws Exception {
+        assertThat(annotationsAfterUpdate("n: 3"))
+                .isEqualTo(annotationsAfterUpdate("n: 3"))
+                .isNotEqualTo(annotationsAfterUpdate("n: 5"));
+    }
+
+    /** Process 1 gets only the signals that it handles, and an unhandled one gives status 143. */
+    @Test
+    void aPodThatWaitsForTheClusterHandlesSigterm() throws Exception {
+        Shell pod = pod("coterie-3");
+        pod.run("echo 'exit 7' >curl");
+        Process process = pod.start("exec " + script(""));
+        try {
+            assertThat(process.inputReader().readLine()).contains("retrying");
+            process.toHandle().destroy();
+            assertThat(process.waitFor()).isZero();
+        } finally {
+            process.destroyForcibly();
+        }
+    }
+
+    @Test
+    void aPodUsesTheDynamoDbKeyAndStartsWithASecretThatLacksIt() throws Exception {
+        Shell pod = pod("coterie-0");
+        pod.run("echo 'echo \"[$COTERIE_DYNAMODB_KEY_FILE]\"' >>coterie");
+        assertThat(pod.run(script(""))).contains("[" + directory.resolve("dynamodb-key") + "]");
+        Files.delete(directory.resolve("dynamodb-key"));
+        assertThat(pod.run(script(""))).contains("dynamodb-key is missing", "serve", "[]");
+    }
+
+    @Test
+    void theBaseImageIsPinned() throws IOException {
+        assertThat(Files.readAllLines(Shell.SOURCES.resolve("Dockerfile")))
+                .filteredOn(line -> line.contains("eclipse-temurin"))
+                .singleElement()
+                .asString()
+                .containsPattern("@sha256:\\p{XDigit}{64}$");
     }
 
     @ParameterizedTest
