@@ -59,8 +59,17 @@
                         <groupId>com.github.siom79.japicmp</groupId>
                         <artifactId>japicmp-maven-plugin</artifactId>
                         <version>0.27.0</version>
+                        <configuration>
+                            <parameter>
+                                <onlyModified>true</onlyModified>
+                                <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
+                                <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
+                                <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
+                            </parameter>
+                        </configuration>
                         <executions>
                             <execution>
+                                <id>0.2.0</id>
                                 <phase>verify</phase>
                                 <goals>
                                     <goal>cmp</goal>
@@ -71,12 +80,20 @@
                                             <path>${project.basedir}/src/test/released/coterie-client-0.2.0.jar</path>
                                         </file>
                                     </oldVersion>
-                                    <parameter>
-                                        <onlyModified>true</onlyModified>
-                                        <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
-                                        <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>
-                                        <breakBuildOnSourceIncompatibleModifications>true</breakBuildOnSourceIncompatibleModifications>
-                                    </parameter>
+                                </configuration>
+                            </execution>
+                            <execution>
+                                <id>0.3.0</id>
+                                <phase>verify</phase>
+                                <goals>
+                                    <goal>cmp</goal>
+                                </goals>
+                                <configuration>
+                                    <oldVersion>
+                                        <file>
+                                            <path>${project.basedir}/src/test/released/coterie-client-0.3.0.jar</path>
+                                        </file>
+                                    </oldVersion>
                                 </configuration>
                             </execution>
                         </executions>

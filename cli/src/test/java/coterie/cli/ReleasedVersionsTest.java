@@ -89,13 +89,7 @@ class ReleasedVersionsTest {
     @Test
     void backupsOfVersion020AreRestoredWhole() throws Exception {
         unpack("0.2.0");
-        List<String> nodes = List.of("n1", "n2", "n3");
-        for (String node : nodes) {
-            List<String> command = new ArrayList<>(List.of("restore", "--whole-cluster"));
-            command.addAll(List.of("--id", node, "--data", dir + "/restored/" + node));
-            nodes.forEach(backup -> command.add(dir + "/" + backup + ".zip"));
-            Ended.of(command.toArray(String[]::new)).printed();
-        }
+        restore();
 
         ExpectedContents expected = new ExpectedContents(dir, start("restored"));
 
@@ -111,6 +105,53 @@ class ReleasedVersionsTest {
         Ended.of("import-all", dir + "/dump", "--url", urls.getFirst()).printed();
 
         new ExpectedContents(dir, urls).assertValuesAtBackup();
+    }
+
+    /**
+     * As {@code kill -9} left them; with maps, expiry, collections, a feed and an indexed table.
+     */
+    @Test
+    void dataDirectoriesOfVersion030OpenWhole() throws Exception {
+        unpack("0.3.0");
+
+        RecordedResponses responses = new RecordedResponses(dir, start("data").getFirst());
+
+        responses.assertSame("always");
+        responses.assertSame("after the backups");
+        responses.assertMapAndFeedContinue();
+    }
+
+    @Test
+    void backupsOfVersion030AreRestoredWhole() throws Exception {
+        unpack("0.3.0");
+        restore();
+
+        RecordedResponses responses = new RecordedResponses(dir, start("restored").getFirst());
+
+        responses.assertSame("always");
+        responses.assertMapAndFeedContinue();
+    }
+
+    @Test
+    void anExportOfVersion030IsImportedWhole() throws Exception {
+        unpack("0.3.0");
+        String url = start("imported").getFirst();
+
+        Ended.of("import-all", dir + "/dump", "--url", url).printed();
+
+        RecordedResponses responses = new RecordedResponses(dir, url);
+        responses.assertSameAfterImport();
+        responses.assertMapAndFeedContinue();
+    }
+
+    private void restore() {
+        List<String> nodes = List.of("n1", "n2", "n3");
+        for (String node : nodes) {
+            List<String> command = new ArrayList<>(List.of("restore", "--whole-cluster"));
+            command.addAll(List.of("--id", node, "--data", dir + "/restored/" + node));
+            nodes.forEach(backup -> command.add(dir + "/" + backup + ".zip"));
+            Ended.of(command.toArray(String[]::new)).printed();
+        }
     }
 
     /** Starts three nodes on the directory, and returns their URLs. */
