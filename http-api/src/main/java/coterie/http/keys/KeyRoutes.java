@@ -16,6 +16,7 @@ import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
+import coterie.storage.Change;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
@@ -32,6 +33,9 @@ import org.jspecify.annotations.Nullable;
 public final class KeyRoutes {
 
     private static final Set<String> READ_PARAMETERS = Set.of("replica", Watches.WAIT);
+
+    /** A burst of touches can fill a key with siblings, which the context of a new read covers. */
+    private static final int MAX_TOUCH_ATTEMPTS = 32;
 
     private final KeyOperations keys;
     private final ClusterView cluster;
@@ -189,54 +193,67 @@ public final class KeyRoutes {
         rejectConditions(exchange);
         ContextTokens.Seen seen = seen(key, reading);
         long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
-        LongConsumer read =
-                timeoutNanos -> {
-                    long deadline = System.nanoTime() + timeoutNanos;
-                    keys.get(
-                            key,
-                            seen,
-                            reading,
-                            timeoutNanos,
-                            null,
-                            outcome ->
-                                    exchange.onLoop(() -> {
-                                        if (outcome instanceof ReadOutcome.Read found
-                                                && !found.siblings().isAbsent()) {
-                                            rewrite(
-                                                    exchange,
-                                                    key,
-                                                    found,
-                                                    expiresAt,
-                                                    writing,
-                                                    Math.max(1, deadline - System.nanoTime()));
-                                        } else {
-                                            answer(exchange, key, reading, outcome);
-                                        }
-                                    }));
-                };
+        LongConsumer start =
+                timeoutNanos ->
+                        attempt(
+                                exchange,
+                                new Touch(
+                                        key,
+                                        seen,
+                                        reading,
+                                        writing,
+                                        expiresAt,
+                                        System.nanoTime() + timeoutNanos),
+                                1);
         Expiry.withoutBody(
-                exchange, () -> admission.enter(exchange, reading.timeoutNanos(), null, read));
+                exchange, () -> admission.enter(exchange, reading.timeoutNanos(), null, start));
     }
 
-    private void rewrite(
-            HttpExchange exchange,
+    private record Touch(
             Key key,
-            ReadOutcome.Read found,
+            ContextTokens.@Nullable Seen seen,
+            RequestHeaders reading,
+            RequestHeaders writing,
             long expiresAt,
-            RequestHeaders asked,
-            long timeoutNanos) {
+            long deadlineNanos) {
+        long remainingNanos() {
+            return Math.max(1, deadlineNanos - System.nanoTime());
+        }
+    }
+
+    private void attempt(HttpExchange exchange, Touch touch, int attempts) {
+        keys.get(
+                touch.key(),
+                touch.seen(),
+                touch.reading(),
+                touch.remainingNanos(),
+                null,
+                outcome ->
+                        exchange.onLoop(() -> {
+                            if (outcome instanceof ReadOutcome.Read found
+                                    && !found.siblings().isAbsent()) {
+                                rewrite(exchange, touch, found, attempts);
+                            } else {
+                                answer(exchange, touch.key(), touch.reading(), outcome);
+                            }
+                        }));
+    }
+
+    private void rewrite(HttpExchange exchange, Touch touch, ReadOutcome.Read found, int attempts) {
+        Key key = touch.key();
+        RequestHeaders asked = touch.writing();
         if (found.siblings().hasEntries()) {
             throw new RequestRejectedException(
                     Problem.of(
                             ProblemCode.CONFLICT,
                             "'" + key + "' is a map, and maps cannot expire"));
         }
-        // Concurrent touches leave siblings that differ only in their expiry.
+        // A read still returns equal siblings that do not expire.
         List<Value> values =
                 found.siblings().values().stream()
                         .map(one ->
                                 one.value() instanceof Content content
-                                        ? content.expiringAt(expiresAt)
+                                        ? content.expiringAt(touch.expiresAt())
                                         : one.value())
                         .distinct()
                         .toList();
@@ -254,9 +271,24 @@ public final class KeyRoutes {
                 value,
                 new ContextTokens.Seen(found.siblings().context(), found.latestMillis()),
                 asked,
-                timeoutNanos,
+                touch.remainingNanos(),
                 exchange.report().trace(key, asked.n(), false),
-                outcome -> exchange.onLoop(() -> answer(exchange, key, value, asked, outcome)));
+                outcome ->
+                        exchange.onLoop(() -> {
+                            if (isFull(outcome)
+                                    && attempts < MAX_TOUCH_ATTEMPTS
+                                    && !exchange.isOver()) {
+                                attempt(exchange, touch, attempts + 1);
+                            } else {
+                                answer(exchange, key, value, asked, outcome);
+                            }
+                        }));
+    }
+
+    private static boolean isFull(WriteOutcome outcome) {
+        return outcome instanceof WriteOutcome.Refused rejected
+                && (rejected.reason() instanceof Change.TooManySiblings
+                        || rejected.reason() instanceof Change.SiblingsTooLarge);
     }
 
     public void delete(HttpExchange exchange, RequestTarget target) {

@@ -10,8 +10,10 @@ import coterie.replication.agreed.Command;
 import coterie.replication.agreed.LeaseMetadata;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.TransactionRequest;
+import coterie.replication.api.WriteOutcome;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
+import coterie.storage.Change;
 import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.time.Instant;
@@ -175,5 +177,17 @@ class ExpiryRoutesTest {
                 .extracting(one -> one.path("status").intValue())
                 .containsExactly(204, 400, 400, 200);
         assertThat(results.findValuesAsText("expiresAt")).containsExactly(IN_A_MINUTE, IN_A_MINUTE);
+    }
+
+    @Test
+    void aTouchStartsAgainIfConcurrentTouchesHaveFilledTheKey() {
+        upgrade();
+        api.put("/v1/kv/b/k", "v", TTL);
+        for (Change.WriteRejection full :
+                List.of(new Change.TooManySiblings(4), new Change.SiblingsTooLarge(9))) {
+            api.store.nextWrite = new WriteOutcome.Refused(full);
+            assertThat(api.request("PATCH", "/v1/kv/b/k", TTL).status()).isEqualTo(204);
+        }
+        assertThat(api.store.readCount()).isEqualTo(4);
     }
 }

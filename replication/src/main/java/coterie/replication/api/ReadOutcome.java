@@ -26,20 +26,10 @@ public sealed interface ReadOutcome permits ReadOutcome.Read, Failure {
         /** What a client reads: all siblings or the last written one, unless they have expired. */
         public Read visible(BucketProperties bucket, long nowMillis) {
             boolean lastWriteWins = bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS;
-            return (lastWriteWins ? lastWritten() : this).withoutExpired(nowMillis);
-        }
-
-        /** What a client is shown of it where the last write wins. */
-        public Read lastWritten() {
-            return new Read(siblings.lastWrittenAlone(), evidence, latest());
-        }
-
-        /** The same without the siblings that have expired by this time. */
-        public Read withoutExpired(long nowMillis) {
-            Siblings live = siblings.withoutExpired(nowMillis);
-            return live.values().size() == siblings.values().size()
-                    ? this
-                    : new Read(live, evidence, latestMillis);
+            return new Read(
+                    siblings.visibleAt(nowMillis, lastWriteWins),
+                    evidence,
+                    lastWriteWins ? latest() : latestMillis);
         }
 
         /** All of it, as one member holds it where the last write wins. */

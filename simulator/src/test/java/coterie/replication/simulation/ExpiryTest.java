@@ -544,4 +544,19 @@ class ExpiryTest {
                     .containsOnly(ttlMillis < 0 ? 0 : 1);
         }
     }
+
+    @Test
+    void concurrentTouchesAreReadAsOneValueWithTheLatestExpiry() {
+        ExpiringCluster touched = new ExpiringCluster(ExpiryFault.NONE);
+        CausalContext seen = touched.put(0, touched.value(0, "v", 5_000), null, 3);
+        Content longest = touched.value(0, "v", 60_000);
+        touched.put(0, touched.value(0, "v", 2_000), seen, 3);
+        touched.put(1, longest, seen, 3);
+        touched.put(2, longest, seen, 3);
+        assertThat(touched.get(3)).containsExactly("v");
+        touched.pass(3_000);
+        assertThat(touched.get(3)).containsExactly("v");
+        touched.put(1, touched.value(1, "other", 9_000), seen, 3);
+        assertThat(touched.get(3)).containsExactlyInAnyOrder("v", "other");
+    }
 }

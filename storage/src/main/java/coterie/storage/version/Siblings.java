@@ -25,6 +25,10 @@ public final class Siblings {
 
     private static final long SIBLING_HEAP_BYTES = 160;
 
+    private static final Comparator<Sibling> BY_EXPIRY =
+            Comparator.comparingLong((Sibling one) -> one.value().expiresAtMillis())
+                    .thenComparing(Sibling::dot);
+
     private final CausalContext context;
     private final List<Sibling> values;
     private final long sizeBytes;
@@ -256,7 +260,26 @@ public final class Siblings {
      * it would reappear when it expires.
      */
     public Siblings visibleAt(long nowMillis, boolean lastWriteWins) {
-        return (lastWriteWins ? lastWrittenAlone() : this).withoutExpired(nowMillis);
+        return (lastWriteWins ? lastWrittenAlone() : this)
+                .withoutExpired(nowMillis)
+                .withoutOutlived();
+    }
+
+    /** Concurrent touches leave equal values, of which a reader sees the last to expire. */
+    private Siblings withoutOutlived() {
+        return values.size() < 2 || nextExpiryMillis() == Value.NEVER
+                ? this
+                : new Siblings(context, values.stream().filter(one -> !isOutlived(one)).toList());
+    }
+
+    private boolean isOutlived(Sibling one) {
+        return one.value() instanceof Content content
+                && content.hasExpiry()
+                && values.stream()
+                        .anyMatch(other ->
+                                BY_EXPIRY.compare(other, one) > 0
+                                        && content.expiringAt(other.value().expiresAtMillis())
+                                                .equals(other.value()));
     }
 
     /**
