@@ -2,6 +2,7 @@ package coterie.client;
 
 import java.time.Duration;
 import java.time.Instant;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BinaryOperator;
@@ -79,17 +80,24 @@ public final class Bucket<T> {
      * Reads when a key's value expires. The result is empty if it does not, or there is no value.
      */
     public CompletableFuture<Optional<Instant>> expiresAt(String key) {
-        return client.send(request("GET", key)).thenApply(WriteExpiry::reported);
+        return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reported);
     }
 
     /** Reads a key and merges its siblings. A value wins over a concurrent delete. */
     public CompletableFuture<Versioned<T>> get(String key) {
-        return client.send(request("GET", key))
-                .thenApply(response -> merged(key, siblings(response), response.header(CONTEXT)));
+        return Cancellation.map(
+                client.send(request("GET", key)),
+                response -> merged(key, siblings(response), response.header(CONTEXT)));
     }
 
     Versioned<T> merged(String key, Stream<byte[]> siblings, @Nullable String context) {
-        return new Versioned<>(key, siblings.map(codec::decode).reduce(merge), context);
+        return new Versioned<>(
+                key, siblings.map(bytes -> decode(key, bytes)).reduce(merge), context);
+    }
+
+    private T decode(String key, byte[] bytes) {
+        return Objects.requireNonNull(
+                codec.decode(key, bytes), () -> Codec.undecodable(key) + ": it is null");
     }
 
     private static Stream<byte[]> siblings(Response response) {
@@ -152,9 +160,9 @@ public final class Bucket<T> {
 
     /** Reads a page of keys in order, and merges the siblings of each. */
     public CompletableFuture<RangePage<T>> range(Range range) {
-        return client.forListing()
-                .send(range.request(path))
-                .thenApply(response -> RangePage.parse(range, response, this::decoded));
+        return Cancellation.map(
+                client.forListing().send(range.request(path)),
+                response -> RangePage.parse(range, response, this::decoded));
     }
 
     private Versioned<T> decoded(DocumentCodec.Entry entry) {

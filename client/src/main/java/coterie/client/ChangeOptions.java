@@ -2,7 +2,9 @@ package coterie.client;
 
 import java.time.Duration;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
+import java.util.function.BiConsumer;
 
 /**
  * Selects the events of a change feed. Options are immutable. A cursor is valid only with the
@@ -10,14 +12,25 @@ import java.util.TreeMap;
  */
 public final class ChangeOptions {
     /** All keys, up to 1,000 events, and no waiting. */
-    public static final ChangeOptions DEFAULT = new ChangeOptions(Map.of(), Duration.ZERO);
+    public static final ChangeOptions DEFAULT =
+            new ChangeOptions(
+                    Map.of(),
+                    Duration.ZERO,
+                    (key, failure) -> {
+                        throw failure;
+                    });
 
     private final Map<String, String> parameters;
     private final Duration wait;
+    private final BiConsumer<String, RuntimeException> onUndecodable;
 
-    private ChangeOptions(Map<String, String> parameters, Duration wait) {
+    private ChangeOptions(
+            Map<String, String> parameters,
+            Duration wait,
+            BiConsumer<String, RuntimeException> onUndecodable) {
         this.parameters = parameters;
         this.wait = wait;
+        this.onUndecodable = onUndecodable;
     }
 
     /** Selects the keys with this prefix. */
@@ -41,13 +54,28 @@ public final class ChangeOptions {
             throw new IllegalArgumentException(
                     "the wait is " + time + ", but must be from 0 to 50 s");
         }
-        return new ChangeOptions(parameters, time);
+        return new ChangeOptions(parameters, time, onUndecodable);
+    }
+
+    /**
+     * Leaves out the events whose values cannot be decoded or merged, instead of failing their
+     * page.
+     *
+     * @param handler receives each such key and its failure before the page completes. If it
+     *     throws, the page fails
+     */
+    public ChangeOptions onUndecodable(BiConsumer<String, RuntimeException> handler) {
+        return new ChangeOptions(parameters, wait, Objects.requireNonNull(handler));
+    }
+
+    void undecodable(String key, RuntimeException failure) {
+        onUndecodable.accept(key, failure);
     }
 
     private ChangeOptions with(String name, String value) {
         Map<String, String> more = new TreeMap<>(parameters);
         more.put(name, value);
-        return new ChangeOptions(more, wait);
+        return new ChangeOptions(more, wait, onUndecodable);
     }
 
     Duration waitTime() {

@@ -39,12 +39,15 @@ final class ChangeRequests {
                                         + isStrong
                                         + options.query())
                         .with("Last-Event-ID", cursor);
-        return client.send(request, options.waitTime())
-                .thenApply(response -> parse(response.successful().body(), decode));
+        return Cancellation.map(
+                client.send(request, options.waitTime()),
+                response -> parse(response.successful().body(), options, decode));
     }
 
     private static <T> ChangePage<T> parse(
-            byte[] body, Function<DocumentCodec.Entry, Versioned<T>> decode) {
+            byte[] body,
+            ChangeOptions options,
+            Function<DocumentCodec.Entry, Versioned<T>> decode) {
         List<Versioned<T>> events = new ArrayList<>();
         String cursor = "";
         boolean caughtUp = false;
@@ -52,7 +55,12 @@ final class ChangeRequests {
             for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
                 if (token == JsonToken.START_OBJECT
                         && parser.getParsingContext().getParent().inArray()) {
-                    events.add(decode.apply(DocumentCodec.event(parser, body)));
+                    DocumentCodec.Entry entry = DocumentCodec.event(parser, body);
+                    try {
+                        events.add(decode.apply(entry));
+                    } catch (RuntimeException e) {
+                        options.undecodable(entry.key(), e);
+                    }
                 } else if (token == JsonToken.VALUE_STRING
                         && "cursor".equals(parser.currentName())) {
                     cursor = parser.getText();
@@ -84,6 +92,7 @@ final class ChangeRequests {
             Function<Response, Versioned<T>> decode,
             CompletableFuture<Versioned<T>> result) {
         void take(CompletableFuture<Response> pending) {
+            Cancellation.propagate(result, pending);
             var unused =
                     pending.thenAccept(this::judge)
                             .exceptionally(failure -> {

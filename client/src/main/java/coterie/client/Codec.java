@@ -59,11 +59,20 @@ public record Codec<T>(
         }
     }
 
-    T decode(byte[] bytes) {
+    /** A failure names the key, because one request may read many. */
+    T decode(String key, byte[] bytes) {
         try {
             return decoder.apply(bytes);
         } catch (IOException e) {
-            throw new UncheckedIOException(e);
+            throw new UncheckedIOException(undecodable(key) + ": " + e, e);
+        } catch (RuntimeException e) {
+            // The application may catch its own type of exception.
+            e.addSuppressed(new IOException(undecodable(key)));
+            throw e;
         }
+    }
+
+    static String undecodable(String key) {
+        return "cannot decode the value of '" + key + "'";
     }
 }

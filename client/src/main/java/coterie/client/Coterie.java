@@ -297,7 +297,7 @@ public final class Coterie implements AutoCloseable {
      * holds it.
      */
     public CompletableFuture<Lock> lock(String name, String owner, Duration ttl) {
-        return Lock.take(this, name, owner, ttl, Duration.ZERO);
+        return Lock.take(this, name, owner, ttl, Duration.ZERO, new CompletableFuture<>());
     }
 
     /** Sends any request of the HTTP API. A problem is returned as a response, not thrown. */

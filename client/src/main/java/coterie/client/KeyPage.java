@@ -63,8 +63,9 @@ public record KeyPage(List<String> keys, @Nullable String next) {
                 "?prefix="
                         + Request.escape(DocumentCodec.key(prefix))
                         + (after == null ? "" : "&after=" + Request.escape(after));
-        return send.apply(Request.of("GET", path + query))
-                .thenApply(response -> {
+        return Cancellation.map(
+                send.apply(Request.of("GET", path + query)),
+                response -> {
                     JsonNode page = response.successful().json();
                     List<String> keys = new ArrayList<>();
                     page.path("keys")

@@ -42,9 +42,15 @@ public final class Lock implements AutoCloseable {
 
     /**
      * @param wait at most what a node allows
+     * @param abandoned ends the wait when it completes
      */
     static CompletableFuture<Lock> take(
-            Coterie client, String name, String owner, Duration ttl, Duration wait) {
+            Coterie client,
+            String name,
+            String owner,
+            Duration ttl,
+            Duration wait,
+            CompletableFuture<?> abandoned) {
         long sentNanos = System.nanoTime();
         Map<String, String> body =
                 Map.of(
@@ -56,14 +62,18 @@ public final class Lock implements AutoCloseable {
                         wait.toMillis() + "ms");
         Coterie patient = client.forStrongKeys().withTimeout(client.timeout().plus(wait));
         Request request = request("POST", name, body);
-        return (wait.isZero() ? patient.send(request) : patient.send(request, Mode.UNQUEUED))
-                .thenApply(response ->
-                        new Lock(
-                                client,
-                                name,
-                                response.successful().json().path("token").asLong(),
-                                ttl,
-                                sentNanos));
+        CompletableFuture<Response> sent =
+                wait.isZero() ? patient.send(request) : patient.send(request, Mode.UNQUEUED);
+        if (!wait.isZero()) {
+            Cancellation.propagate(abandoned, sent);
+        }
+        return sent.thenApply(response ->
+                new Lock(
+                        client,
+                        name,
+                        response.successful().json().path("token").asLong(),
+                        ttl,
+                        sentNanos));
     }
 
     /** The fencing token, which is higher for each later holder. */

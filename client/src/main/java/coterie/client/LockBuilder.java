@@ -64,26 +64,30 @@ public final class LockBuilder {
     /** Acquires the lock. Fails with the code {@code locked} if another owner still holds it. */
     public CompletableFuture<Lock> acquire() {
         Consumer<CoterieException> callback = onLoss;
+        CompletableFuture<Void> abandoned = new CompletableFuture<>();
         CompletableFuture<Lock> acquired =
-                take(owner, ttl, wait).thenCompose(lock -> lock.keepRenewed(callback));
+                take(owner, ttl, wait, abandoned).thenCompose(lock -> lock.keepRenewed(callback));
         CompletableFuture<Lock> result = acquired.copy();
         // A lock that nobody waits for any more would otherwise be renewed indefinitely.
         var unused =
-                result.exceptionallyCompose(abandoned ->
-                        acquired.thenCompose(lock -> lock.release().thenApply(released -> lock)));
+                result.exceptionallyCompose(failure -> {
+                    abandoned.complete(null);
+                    return acquired.thenCompose(lock -> lock.release().thenApply(released -> lock));
+                });
         return result;
     }
 
-    private CompletableFuture<Lock> take(String holder, Duration lease, Duration left) {
+    private CompletableFuture<Lock> take(
+            String holder, Duration lease, Duration left, CompletableFuture<Void> abandoned) {
         if (left.compareTo(MAX_WAIT) <= 0) {
-            return Lock.take(client, name, holder, lease, left);
+            return Lock.take(client, name, holder, lease, left, abandoned);
         }
         long sinceNanos = System.nanoTime();
-        return Lock.take(client, name, holder, lease, MAX_WAIT)
+        return Lock.take(client, name, holder, lease, MAX_WAIT, abandoned)
                 .exceptionallyCompose(failure -> {
                     Duration rest = left.minusNanos(System.nanoTime() - sinceNanos);
                     return CoterieException.hasCode(failure, "locked") && !rest.isNegative()
-                            ? take(holder, lease, rest)
+                            ? take(holder, lease, rest, abandoned)
                             : CompletableFuture.failedFuture(failure);
                 });
     }

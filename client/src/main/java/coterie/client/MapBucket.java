@@ -30,7 +30,7 @@ public final class MapBucket {
 
     /** Reads a map. A key without a value is {@link MapValue#EMPTY}. */
     public CompletableFuture<MapValue> get(String key) {
-        return getVersioned(key).thenApply(read -> read.value().orElse(MapValue.EMPTY));
+        return Cancellation.map(getVersioned(key), read -> read.value().orElse(MapValue.EMPTY));
     }
 
     /**

@@ -145,6 +145,7 @@ final class RequestDispatcher {
         private final Set<Mode> modes;
         private final boolean isRead;
         private final CompletableFuture<Response> result = new CompletableFuture<>();
+        private final CompletableFuture<Void> abort = new CompletableFuture<>();
         private final long lastRetryNanos = System.nanoTime() + LONGEST_RETRY.toNanos();
         private final Map<String, String> failures = new LinkedHashMap<>();
         private final Map<Node, Long> retryAfterNanos = new HashMap<>();
@@ -159,6 +160,10 @@ final class RequestDispatcher {
             this.modes = modes;
             this.isRead = request.isRead() || modes.contains(Mode.READ_ONLY);
             this.isInDoubt = modes.contains(Mode.SENT_BEFORE);
+            // A write runs to its end, because aborting it would only leave its outcome unknown.
+            if (isRead || modes.contains(Mode.UNQUEUED)) {
+                var unused = result.whenComplete((response, failure) -> abort.complete(null));
+            }
         }
 
         void enqueue() {
@@ -180,6 +185,9 @@ final class RequestDispatcher {
         }
 
         private void attempt() {
+            if (abort.isDone()) {
+                return;
+            }
             Node node = nextNode();
             long waitNanos =
                     retryAfterNanos.getOrDefault(node, System.nanoTime()) - System.nanoTime();
@@ -229,7 +237,9 @@ final class RequestDispatcher {
                                 limit,
                                 modes.contains(Mode.STREAMED)));
             } catch (IOException | TimeoutException e) {
-                failed(node, e, isProbing);
+                if (!abort.isDone()) {
+                    failed(node, e, isProbing);
+                }
             }
         }
 
@@ -256,7 +266,8 @@ final class RequestDispatcher {
                     transport.exchange(
                             builder.uri(HttpClients.uri(node.url, target)).build(),
                             limit,
-                            isStreamed);
+                            isStreamed,
+                            abort);
             node.trustedUntilNanos = System.nanoTime() + TRUSTED.toNanos();
             return response;
         }
@@ -274,7 +285,11 @@ final class RequestDispatcher {
                 }
                 retryIn(pause);
             } else {
-                Threads.CALLBACKS.execute(() -> result.complete(response));
+                Threads.CALLBACKS.execute(() -> {
+                    if (!result.complete(response)) {
+                        response.discard();
+                    }
+                });
             }
         }
 

@@ -110,6 +110,11 @@ public final class Response {
                 };
     }
 
+    /** Frees the connection of a response that nobody will read. */
+    void discard() {
+        giveUp(answer.body());
+    }
+
     private static void giveUp(InputStream in) {
         try {
             in.close();

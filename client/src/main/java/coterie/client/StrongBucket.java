@@ -76,18 +76,19 @@ public final class StrongBucket<T> {
      * Reads when a key's value expires. The result is empty if it does not, or there is no value.
      */
     public CompletableFuture<Optional<Instant>> expiresAt(String key) {
-        return client.send(request("GET", key)).thenApply(WriteExpiry::reported);
+        return Cancellation.map(client.send(request("GET", key)), WriteExpiry::reported);
     }
 
     /** Reads a key. */
     public CompletableFuture<Versioned<T>> get(String key) {
-        return client.send(request("GET", key))
-                .thenApply(response ->
+        return Cancellation.map(
+                client.send(request("GET", key)),
+                response ->
                         versioned(
                                 key,
                                 response.isAbsent()
                                         ? null
-                                        : codec.decode(response.successful().body()),
+                                        : codec.decode(key, response.successful().body()),
                                 response));
     }
 
@@ -99,7 +100,9 @@ public final class StrongBucket<T> {
                                 .map(one ->
                                         new Versioned<>(
                                                 one.key(),
-                                                one.value().map(codec::decode),
+                                                one.value()
+                                                        .map(bytes ->
+                                                                codec.decode(one.key(), bytes)),
                                                 one.version()))
                                 .collect(Collectors.toCollection(ArrayList::new)));
     }
@@ -169,14 +172,15 @@ public final class StrongBucket<T> {
 
     /** Reads a page of keys in order. Each key is read linearizably, but not all at one moment. */
     public CompletableFuture<RangePage<T>> range(Range range) {
-        return client.send(range.request(path))
-                .thenApply(response -> RangePage.parse(range, response, this::decoded));
+        return Cancellation.map(
+                client.send(range.request(path)),
+                response -> RangePage.parse(range, response, this::decoded));
     }
 
     private Versioned<T> decoded(DocumentCodec.Entry entry) {
         return new Versioned<>(
                 entry.key(),
-                entry.values().stream().findFirst().map(codec::decode),
+                entry.values().stream().findFirst().map(bytes -> codec.decode(entry.key(), bytes)),
                 entry.version());
     }
 
@@ -224,7 +228,7 @@ public final class StrongBucket<T> {
                                 seen.key(),
                                 response.isAbsent()
                                         ? null
-                                        : codec.decode(response.successful().body()),
+                                        : codec.decode(seen.key(), response.successful().body()),
                                 response));
     }
 

@@ -41,7 +41,8 @@ public final class TransactionScope {
 
     /** Returns the key's value, or empty if it has none. */
     public <T> Optional<T> get(StrongKey<T> key) {
-        return written.getOrDefault(key, seen(key).value()).map(key.bucket().codec()::decode);
+        return written.getOrDefault(key, seen(key).value())
+                .map(bytes -> key.bucket().codec().decode(key.key(), bytes));
     }
 
     /** Sets the key's value. */

@@ -8,6 +8,7 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.net.http.HttpResponse.BodySubscribers;
 import java.time.Duration;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.Future;
@@ -65,11 +66,18 @@ final class Transport {
     /**
      * Blocks until the response is complete or, if it is streamed, until its headers arrive. The
      * JDK's own timeout would not cover the body.
+     *
+     * @param abort ends the exchange like a timeout when it completes
      */
-    HttpResponse<InputStream> exchange(HttpRequest request, Duration timeout, boolean isStreamed)
+    HttpResponse<InputStream> exchange(
+            HttpRequest request,
+            Duration timeout,
+            boolean isStreamed,
+            CompletableFuture<Void> abort)
             throws IOException, TimeoutException {
         Alarm alarm = new Alarm();
         Future<?> timer = Threads.after(timeout, alarm::ring);
+        var unused = abort.thenRun(alarm::ring);
         try {
             return http.send(
                     request,
