@@ -2,6 +2,7 @@ package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import java.io.IOException;
+import java.time.Duration;
 import java.util.Map;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
@@ -18,6 +19,8 @@ import picocli.CommandLine.Parameters;
         footer = "coterie changes carts --since now --follow",
         mixinStandardHelpOptions = true)
 final class ChangesCommand implements Subcommand {
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
     @Mixin private final ClientOptions client = new ClientOptions();
     @Mixin private final StrongOptions strong = new StrongOptions();
 
@@ -45,7 +48,7 @@ final class ChangesCommand implements Subcommand {
     private String part = "1/1";
 
     @Override
-    public Integer call() throws IOException {
+    public Integer call() throws IOException, InterruptedException {
         ApiClient api = new ApiClient(client.builder().attempts(10).build());
         String target =
                 "/v1/changes/"
@@ -59,11 +62,9 @@ final class ChangesCommand implements Subcommand {
                         + "&wait=";
         String cursor = since;
         String wait = "0s";
-        while (true) {
-            byte[] body =
-                    api.waitingGet(target + wait, Map.of("Last-Event-ID", cursor))
-                            .successful()
-                            .body();
+        // The first request is not retried for long, so that a wrong URL is reported.
+        for (boolean persists = false; true; persists = follows) {
+            byte[] body = page(api, target, wait, cursor, persists);
             JsonNode page = KeyPages.parse(body);
             cursor = page.path("cursor").asText();
             boolean isCaughtUp = page.path("caughtUp").asBoolean();
@@ -76,6 +77,35 @@ final class ChangesCommand implements Subcommand {
                 return 0;
             }
             wait = isCaughtUp ? "30s" : page.path("events").isEmpty() ? "1s" : "0s";
+        }
+    }
+
+    /**
+     * @param persists whether transient failures are retried until the command is stopped
+     */
+    private static byte[] page(
+            ApiClient api, String target, String wait, String cursor, boolean persists)
+            throws InterruptedException {
+        Map<String, String> headers = Map.of("Last-Event-ID", cursor);
+        for (boolean hasFailed = false; true; hasFailed = true) {
+            try {
+                byte[] body =
+                        api.waitingGet(target + (hasFailed ? "0s" : wait), headers)
+                                .successful()
+                                .body();
+                if (hasFailed) {
+                    System.err.println("the feed continues");
+                }
+                return body;
+            } catch (UnreachableException | ProblemException e) {
+                if (!persists || (e instanceof ProblemException problem && problem.isRejection())) {
+                    throw e;
+                }
+                if (!hasFailed) {
+                    System.err.println("the feed is unavailable, retrying: " + e.getMessage());
+                }
+                Thread.sleep(RETRY_PAUSE);
+            }
         }
     }
 }

@@ -12,6 +12,8 @@ import java.net.Socket;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Queue;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -134,5 +136,31 @@ class FailoverTest {
         assertThat(requests)
                 .containsExactly(
                         "GET /v1/kv/b?limit=1000&prefix=a%2Bb", "POST /v1/locks/a%3Ab%2Fc");
+    }
+
+    @Test
+    void aFollowerKeepsItsCursorThroughFailuresUntilItIsRejected() {
+        Queue<Integer> statuses = new ConcurrentLinkedQueue<>(List.of(200, 500, 0, 200, 410));
+        healthy.createContext(
+                "/v1/changes",
+                exchange -> {
+                    requests.add(exchange.getRequestHeaders().getFirst("Last-Event-ID"));
+                    int status = statuses.remove();
+                    byte[] page =
+                            ("{\"events\":[],\"cursor\":\"c"
+                                            + requests.size()
+                                            + "\",\"caughtUp\":true}")
+                                    .getBytes(UTF_8);
+                    // Status 0 stands for a node that dies in the middle of its response.
+                    exchange.sendResponseHeaders(
+                            status == 0 ? 200 : status, page.length + (status == 0 ? 1 : 0));
+                    exchange.getResponseBody().write(page);
+                    exchange.getResponseBody().flush();
+                    exchange.close();
+                });
+        Ended ended = run("changes b --follow", healthyUrl);
+        assertThat(requests).containsExactly("start", "c1", "c1", "c1", "c4");
+        assertThat(ended.status()).isNotZero();
+        assertThat(ended.err()).containsOnlyOnce("retrying").contains("http-500", "http-410");
     }
 }
