@@ -125,7 +125,7 @@ final class RouteTable {
         BatchRoute batches =
                 new BatchRoute(operations, admission, parts.gate(), parts.maxValueBytes());
         routes.at("/v1/batch", on(POST, ApiOperation.BATCH, whileOpen(bare(batches::post))));
-        ChangesRoute changes = new ChangesRoute(watches, routes.filter(), parts.meters());
+        ChangesRoute changes = new ChangesRoute(watches, parts.meters());
         routes.at("/v1/changes/{bucket}", on(GET, ApiOperation.CHANGES, whileOpen(changes::get)));
     }
 

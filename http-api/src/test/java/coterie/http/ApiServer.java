@@ -32,6 +32,7 @@ import io.vertx.core.http.HttpServer;
 import io.vertx.core.net.impl.ConnectionBase;
 import io.vertx.ext.web.Route;
 import java.io.IOException;
+import java.io.OutputStream;
 import java.time.Duration;
 import java.util.Collections;
 import java.util.List;
@@ -68,6 +69,9 @@ public final class ApiServer implements AutoCloseable {
 
     /** Thrown where the node is asked for its version. */
     public volatile @Nullable Error versionFails;
+
+    /** Runs between the two pieces of a backup. Without it, backups fail. */
+    public volatile @Nullable Runnable duringBackup;
 
     private final Vertx vertx = Vertx.vertx();
     private final HttpEdge api;
@@ -297,10 +301,19 @@ public final class ApiServer implements AutoCloseable {
         }
     }
 
-    private static final class Backups implements BackupSource {
+    private final class Backups implements BackupSource {
         @Override
         public void backUp(Target target) throws IOException {
-            throw new IOException("the ring is changing");
+            Runnable midway = duringBackup;
+            if (midway == null) {
+                throw new IOException("the ring is changing");
+            }
+            try (OutputStream out = target.open(() -> false)) {
+                out.write(1);
+                out.flush();
+                midway.run();
+                out.write(2);
+            }
         }
 
         @Override

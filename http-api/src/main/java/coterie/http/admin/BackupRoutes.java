@@ -144,7 +144,11 @@ public final class BackupRoutes {
 
         private void send(Buffer piece, Queue<Boolean> left) {
             HttpServerResponse response = exchange.request().response();
-            if (exchange.isOver()) {
+            Problem loss = exchange.lostAccess();
+            if (loss != null) {
+                exchange.problem(loss);
+            }
+            if (loss != null || exchange.isOver()) {
                 left.add(false);
                 return;
             }

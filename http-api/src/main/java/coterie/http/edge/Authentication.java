@@ -18,6 +18,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Identifies the caller of a request by access token, or else by client certificate. A caller with
@@ -38,6 +39,8 @@ public final class Authentication {
     private static final Duration BETWEEN_GUESSES = Duration.ofSeconds(1);
 
     private static final String BEARER = "Bearer ";
+    private static final Problem INVALID_TOKEN =
+            unauthorized("the access token is invalid or was revoked");
 
     /** A proxy with a login of its own passes the client's credentials on. */
     private static final Pattern OF_A_PROXY = Pattern.compile("(?i)(Basic|Digest|Negotiate|NTLM) ");
@@ -82,20 +85,31 @@ public final class Authentication {
 
     /** Tells who asks, at once or later on the request's loop, or rejects the request. */
     public void identify(HttpExchange exchange, Consumer<Credential> known) {
+        // Read first, so that a change during the identification is noticed later.
+        Map<String, Credential> checked = credentials();
+        verify(
+                exchange,
+                caller -> {
+                    exchange.grant(
+                            new GrantedAccess(
+                                    this::credentials,
+                                    checked,
+                                    () -> identifyAgain(exchange, caller)));
+                    known.accept(caller);
+                });
+    }
+
+    private void verify(HttpExchange exchange, Consumer<Credential> known) {
         if (isOpen()) {
             known.accept(EVERYBODY);
             return;
         }
-        Map<String, Credential> all = cluster.agreed().credentials();
-        String header = exchange.request().getHeader(HttpHeaders.AUTHORIZATION);
-        if (header == null || OF_A_PROXY.matcher(header).lookingAt()) {
+        Map<String, Credential> all = credentials();
+        String token = token(exchange);
+        if (token == null) {
             known.accept(withoutToken(exchange.client().certified(), all));
             return;
         }
-        String token =
-                header.regionMatches(true, 0, BEARER, 0, BEARER.length())
-                        ? header.substring(BEARER.length()).strip()
-                        : "";
         Credential named = all.get(AccessTokens.nameOf(token));
         if (rootTokens.include(token)) {
             known.accept(ROOT);
@@ -108,6 +122,48 @@ public final class Authentication {
                 case UNCHECKED -> check(exchange, named, token, known);
             }
         }
+    }
+
+    private Map<String, Credential> credentials() {
+        return cluster.agreed().credentials();
+    }
+
+    /**
+     * Identifies the caller of a request in progress, without blocking or a delay.
+     *
+     * @throws RequestRejectedException if its credentials are no longer valid
+     */
+    private Credential identifyAgain(HttpExchange exchange, Credential before) {
+        String token = token(exchange);
+        if (isOpen() || (token != null && rootTokens.include(token))) {
+            return before;
+        }
+        if (token == null) {
+            return withoutToken(exchange.client().certified(), credentials());
+        }
+        Credential named = credentials().get(AccessTokens.nameOf(token));
+        if (named == null || named.hash().isEmpty()) {
+            throw new RequestRejectedException(INVALID_TOKEN);
+        }
+        if (named.hash().equals(before.hash())) {
+            return before;
+        }
+        // A node that knew no tokens yet has not verified this one, which may be valid.
+        throw new RequestRejectedException(
+                before.equals(EVERYBODY)
+                        ? Problem.notReady("access control was turned on; repeat the request")
+                        : INVALID_TOKEN);
+    }
+
+    /** The bearer token: null if the request has no credentials, and empty if it has other ones. */
+    private static @Nullable String token(HttpExchange exchange) {
+        String header = exchange.request().getHeader(HttpHeaders.AUTHORIZATION);
+        if (header == null || OF_A_PROXY.matcher(header).lookingAt()) {
+            return null;
+        }
+        return header.regionMatches(true, 0, BEARER, 0, BEARER.length())
+                ? header.substring(BEARER.length()).strip()
+                : "";
     }
 
     private static Credential withoutToken(String certified, Map<String, Credential> all) {
@@ -136,7 +192,7 @@ public final class Authentication {
                                 exchange.resume(() -> {
                                     switch (verdict) {
                                         // It may have been revoked meanwhile.
-                                        case RIGHT -> identify(exchange, known);
+                                        case RIGHT -> verify(exchange, known);
                                         case WRONG -> reject(exchange);
                                         case UNCHECKED ->
                                                 exchange.problem(
@@ -165,7 +221,7 @@ public final class Authentication {
     }
 
     private void reject(HttpExchange exchange) {
-        rejectAfterDelay(exchange, unauthorized("the access token is invalid or was revoked"));
+        rejectAfterDelay(exchange, INVALID_TOKEN);
     }
 
     /** Rejects wrong credentials, after a delay that grows with the failures of their address. */

@@ -77,6 +77,7 @@ public final class BodyReader {
                         (int) Math.min(limitBytes, room),
                         body -> {
                             try {
+                                exchange.requireAccess();
                                 whole.accept(body, reader[0]);
                             } catch (RuntimeException | Error e) {
                                 reader[0].release();

@@ -1,5 +1,6 @@
 package coterie.http.edge;
 
+import coterie.replication.agreed.Credential;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Completable;
 import io.vertx.core.Future;
@@ -9,6 +10,7 @@ import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpMethod;
 import io.vertx.core.http.HttpServerRequest;
 import io.vertx.core.http.HttpServerResponse;
+import io.vertx.core.http.HttpVersion;
 import io.vertx.core.internal.ContextInternal;
 import io.vertx.core.internal.buffer.BufferInternal;
 import io.vertx.core.internal.http.HttpServerRequestInternal;
@@ -58,6 +60,7 @@ public final class HttpExchange implements Completable<Void> {
     private final boolean head;
     private BiConsumer<HttpExchange, Problem> errorFormat = HttpExchange::sendProblemDocument;
     private @Nullable Runnable afterWaiting;
+    private @Nullable GrantedAccess access;
     private boolean hasPlace;
     private boolean finished;
     private boolean hasTag;
@@ -122,6 +125,34 @@ public final class HttpExchange implements Completable<Void> {
             throw new RequestRejectedException(rejection);
         }
         hasPlace = true;
+    }
+
+    void grant(GrantedAccess granted) {
+        access = granted;
+    }
+
+    /** Runs a check of the caller now, and again if the cluster's credentials change. */
+    void authorize(Consumer<Credential> check) {
+        check.accept(report.caller());
+        if (access != null) {
+            access.add(check);
+        }
+    }
+
+    /** Why the caller may no longer make this request, or null if it still may. */
+    public @Nullable Problem lostAccess() {
+        return access == null ? null : access.loss();
+    }
+
+    /**
+     * Throws {@link RequestRejectedException} if the caller has {@linkplain #lostAccess lost
+     * access}.
+     */
+    public void requireAccess() {
+        Problem loss = lostAccess();
+        if (loss != null) {
+            throw new RequestRejectedException(loss);
+        }
     }
 
     /** Throws {@link RequestRejectedException} while unsent responses exceed their limit. */
@@ -223,13 +254,7 @@ public final class HttpExchange implements Completable<Void> {
             return;
         }
         report.failed(failure);
-        if (response.headWritten() && !isOver()) {
-            // Half an answer cannot be taken back, but the client can be told that it is none.
-            framing.hangUp();
-            abandon();
-            return;
-        }
-        if (!isOver()) {
+        if (!isOver() && !response.headWritten()) {
             response.headers().clear(); // they spoke of another answer
         }
         problem(Problem.internal());
@@ -266,24 +291,34 @@ public final class HttpExchange implements Completable<Void> {
 
     /** Answers with a body, or for HEAD with its length. The bytes are handed over. */
     public void end(int status, CharSequence contentType, byte[] body) {
-        boolean mayReject =
-                body.length > SMALL_RESPONSE_BYTES
-                        && status < 400
-                        && (method().equals(HttpMethod.GET)
-                                || report.operation() == ApiOperation.SNAPSHOT);
-        Problem rejection = mayReject ? client.share().bytesOut().tryTake(0) : null;
+        Problem rejection = status < 400 ? rejectionOfRead(body.length) : null;
         if (rejection != null) {
             response.headers().clear();
             problem(rejection);
             return;
         }
+        respond(status, contentType, body);
+        finished(status);
+    }
+
+    /** Only a read can be rejected this late, because a write must report what it has done. */
+    private @Nullable Problem rejectionOfRead(int bytes) {
+        if (!method().equals(HttpMethod.GET) && report.operation() != ApiOperation.SNAPSHOT) {
+            return null;
+        }
+        Problem loss = lostAccess();
+        return loss != null || bytes <= SMALL_RESPONSE_BYTES
+                ? loss
+                : client.share().bytesOut().tryTake(0);
+    }
+
+    private void respond(int status, CharSequence contentType, byte[] body) {
         if (!isOver()) {
             head(status);
             response.headers().set(HttpHeaders.CONTENT_TYPE, contentType);
             response.headers().set(HttpHeaders.CONTENT_LENGTH, Integer.toString(body.length));
             leaves(head ? response.end() : send(body), head ? 0 : body.length);
         }
-        finished(status);
     }
 
     /** What every answer says. */
@@ -362,9 +397,7 @@ public final class HttpExchange implements Completable<Void> {
             return;
         }
         if (response.headWritten()) {
-            // A stream that has begun can only be broken off.
-            framing.hangUp();
-            abandon();
+            endStream(problem);
             return;
         }
         meter.rejected(problem.code());
@@ -379,6 +412,45 @@ public final class HttpExchange implements Completable<Void> {
     }
 
     private void sendProblemDocument(Problem problem) {
-        end(problem.code().status(), PROBLEM_TYPE, problem.toJson());
+        if (isEventStream() && ServerSentEvents.isTransient(problem)) {
+            response.headers().remove(HttpHeaders.RETRY_AFTER);
+            respond(
+                    200,
+                    ServerSentEvents.CONTENT_TYPE,
+                    ServerSentEvents.problem(
+                            problem, request.getHeader(ServerSentEvents.LAST_EVENT_ID)));
+        } else {
+            respond(problem.code().status(), PROBLEM_TYPE, problem.toJson());
+        }
+        finished(problem.code().status());
+    }
+
+    /** Whether the client has requested Server-Sent Events from a route that has them. */
+    public boolean isEventStream() {
+        return report.operation() == ApiOperation.CHANGES
+                && ServerSentEvents.areAccepted(headers());
+    }
+
+    /** Other streams have no way to say why they end, and a stalled client would not read it. */
+    private void endStream(Problem problem) {
+        if (!isEventStream() || response.writeQueueFull()) {
+            framing.hangUp();
+            abandon();
+            return;
+        }
+        meter.rejected(problem.code());
+        byte[] event = ServerSentEvents.problem(problem, null);
+        leaves(endParts(event), event.length);
+        finished(200);
+    }
+
+    /** Sends the last part of a body of unknown length. */
+    Future<Void> endParts(byte[] part) {
+        Future<Void> sent = response.end(piece(part, 0, part.length));
+        if (request.version() == HttpVersion.HTTP_1_0) {
+            // Without chunks, only the end of the connection marks the end of the body.
+            sent.onComplete(_ -> framing.hangUp());
+        }
+        return sent;
     }
 }

@@ -40,16 +40,14 @@ public record RequestFilter(BrowserGuard browsers, Authentication authentication
         }
     }
 
-    /**
-     * Checks the caller's credentials and role. A stream repeats that, since they can be revoked.
-     */
-    public void serveIfAllowed(
+    private void serveIfAllowed(
             HttpExchange exchange, RequestTarget target, RouterBuilder.Endpoint endpoint) {
         authentication.identify(
                 exchange,
                 caller -> {
                     exchange.report().askedBy(caller);
-                    authorize(exchange, target);
+                    exchange.authorize(
+                            current -> authorize(current, exchange.report().operation(), target));
                     endpoint.serve(exchange, target);
                 });
     }
@@ -68,16 +66,16 @@ public record RequestFilter(BrowserGuard browsers, Authentication authentication
         }
     }
 
-    private static void authorize(HttpExchange exchange, RequestTarget target) {
-        if (exchange.report().caller().may(Grant.Role.ADMIN, Grant.ALL)) {
+    private static void authorize(Credential caller, ApiOperation operation, RequestTarget target) {
+        if (caller.may(Grant.Role.ADMIN, Grant.ALL)) {
             return;
         }
-        switch (exchange.report().operation().need()) {
+        switch (operation.need()) {
             case NOTHING, DEFERRED, ANY_ROLE -> {}
-            case READ -> require(exchange, Grant.Role.READ, KeyPath.subject(target.path()));
-            case WRITE -> require(exchange, Grant.Role.WRITE, KeyPath.subject(target.path()));
-            case ADMIN -> require(exchange, Grant.Role.ADMIN, KeyPath.subject(target.path()));
-            case ADMIN_OF_ALL -> require(exchange, Grant.Role.ADMIN, Grant.ALL);
+            case READ -> require(caller, Grant.Role.READ, KeyPath.subject(target.path()));
+            case WRITE -> require(caller, Grant.Role.WRITE, KeyPath.subject(target.path()));
+            case ADMIN -> require(caller, Grant.Role.ADMIN, KeyPath.subject(target.path()));
+            case ADMIN_OF_ALL -> require(caller, Grant.Role.ADMIN, Grant.ALL);
         }
     }
 
@@ -87,7 +85,10 @@ public record RequestFilter(BrowserGuard browsers, Authentication authentication
      * @throws RequestRejectedException unless the caller has the role on the bucket
      */
     public static void require(HttpExchange exchange, Grant.Role role, String bucket) {
-        Credential caller = exchange.report().caller();
+        exchange.authorize(caller -> require(caller, role, bucket));
+    }
+
+    private static void require(Credential caller, Grant.Role role, String bucket) {
         if (!caller.may(role, bucket)) {
             String detail =
                     "this request requires the role "

@@ -3,7 +3,6 @@ package coterie.http.edge;
 import io.vertx.core.Future;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerResponse;
-import io.vertx.core.http.HttpVersion;
 
 /**
  * A {@code 200} response whose body is sent in parts. Unsent bytes count against the client's
@@ -51,12 +50,7 @@ public final class StreamedResponse {
         } else if (!response.headWritten()) {
             exchange.end(200, contentType, part);
         } else {
-            Future<Void> sent = response.end(HttpExchange.piece(part, 0, part.length));
-            track(sent, part.length);
-            if (exchange.request().version() == HttpVersion.HTTP_1_0) {
-                // Without chunks, only the end of the connection marks the end of the body.
-                sent.onComplete(_ -> exchange.framing().hangUp());
-            }
+            track(exchange.endParts(part), part.length);
             exchange.finished(200);
         }
     }

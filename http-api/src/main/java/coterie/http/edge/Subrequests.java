@@ -128,9 +128,10 @@ public final class Subrequests<R extends Subrequests.Result> {
             if (result == null) {
                 break;
             }
-            window.remove();
+            Subrequest<R> delivered = window.remove().request;
             release(result);
-            sink.accept(result);
+            Problem loss = delivered.operation() == ApiOperation.GET ? exchange.lostAccess() : null;
+            sink.accept(loss == null ? result : delivered.failed(loss));
         }
         while (window.size() < WINDOW && requests.hasNext()) {
             enqueue(new Slot(requests.next()));
@@ -178,6 +179,7 @@ public final class Subrequests<R extends Subrequests.Result> {
             if (exchange.isOver()) {
                 fail(slot, Problem.badRequest("the client has disconnected"));
             } else {
+                exchange.requireAccess();
                 slot.request.start(leftNanos, result -> complete(slot, result));
             }
         } catch (RequestRejectedException e) {

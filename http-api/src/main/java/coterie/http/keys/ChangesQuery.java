@@ -7,6 +7,7 @@ import coterie.http.edge.KeyPath;
 import coterie.http.edge.Numbers;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.ServerSentEvents;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedRequest;
 import coterie.storage.ChangeFilter;
@@ -21,7 +22,7 @@ import java.util.regex.Pattern;
 
 /** Parses a request for a page of a change feed. */
 final class ChangesQuery {
-    private static final String LAST_EVENT_ID = "Last-Event-ID";
+
     private static final Set<String> PARAMETERS =
             Set.of("since", "strong", "prefix", "part", "limit", Watches.WAIT);
     private static final Pattern PART = Pattern.compile("([0-9]{1,4})/([0-9]{1,4})");
@@ -51,7 +52,7 @@ final class ChangesQuery {
                     limitText,
                     "a number from 1 to " + FeedRequest.MAX_EVENTS);
         }
-        String resumed = HeaderValues.only(headers, LAST_EVENT_ID);
+        String resumed = HeaderValues.only(headers, ServerSentEvents.LAST_EVENT_ID);
         String since = resumed != null ? resumed : text(parameters, "since", "start");
         return new FeedRequest(
                 filter,

@@ -2,13 +2,12 @@ package coterie.http.keys;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.http.edge.HeaderValues;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
 import coterie.http.edge.ProblemCode;
-import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
+import coterie.http.edge.ServerSentEvents;
 import coterie.http.edge.StreamedResponse;
 import coterie.replication.api.Failure;
 import coterie.replication.api.FeedCursor;
@@ -17,27 +16,22 @@ import coterie.replication.api.FeedRequest;
 import coterie.storage.ChangeFilter;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.Counter;
-import io.vertx.core.http.HttpHeaders;
 import java.io.ByteArrayOutputStream;
-import java.util.Locale;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Handles {@code /v1/changes/{bucket}}: a change feed, as pages or as Server-Sent Events. */
 public final class ChangesRoute {
-    private static final String STREAM_TYPE = "text/event-stream";
 
     /** An idle stream repeats its cursor after this time, which keeps proxies from closing it. */
     private static final long STREAM_WAIT_NANOS = 10_000_000_000L;
 
     private final Watches watches;
-    private final RequestFilter filter;
     private final Counter events;
     private final Counter expired;
 
-    public ChangesRoute(Watches watches, RequestFilter filter, Meters meters) {
+    public ChangesRoute(Watches watches, Meters meters) {
         this.watches = watches;
-        this.filter = filter;
         this.events =
                 meters.counter("coterie.feed.events", "Events sent to consumers of change feeds");
         this.expired =
@@ -52,9 +46,8 @@ public final class ChangesRoute {
                         exchange.headers(),
                         target,
                         watches.cluster().ring().partitioner().partitions());
-        String accept = HeaderValues.listed(exchange, HttpHeaders.ACCEPT);
-        boolean isStream = accept != null && accept.toLowerCase(Locale.ROOT).contains(STREAM_TYPE);
-        Subscription subscription = new Subscription(exchange, target, isStream);
+        boolean isStream = exchange.isEventStream();
+        Subscription subscription = new Subscription(exchange, isStream);
         if (isStream || request.waitNanos() > 0) {
             watches.admit(exchange, () -> subscription.cancel.run());
         }
@@ -114,17 +107,18 @@ public final class ChangesRoute {
     /** One request, with one page in memory at a time. Confined to the exchange's loop. */
     private final class Subscription {
         private final HttpExchange exchange;
-        private final RequestTarget target;
         private final @Nullable StreamedResponse stream;
         private Runnable cancel = () -> {};
         private @Nullable FeedRequest next;
         private boolean hasBegun;
 
-        Subscription(HttpExchange exchange, RequestTarget target, boolean isStream) {
+        Subscription(HttpExchange exchange, boolean isStream) {
             this.exchange = exchange;
-            this.target = target;
             this.stream =
-                    isStream ? new StreamedResponse(exchange, STREAM_TYPE, this::proceed) : null;
+                    isStream
+                            ? new StreamedResponse(
+                                    exchange, ServerSentEvents.CONTENT_TYPE, this::proceed)
+                            : null;
         }
 
         void fetch(FeedRequest request) {
@@ -149,12 +143,12 @@ public final class ChangesRoute {
                 exchange.abandon();
                 return;
             }
+            exchange.requireAccess();
             switch (outcome) {
-                case FeedOutcome.Events page ->
-                        filter.serveIfAllowed(exchange, target, (_, _) -> send(request, page));
+                case FeedOutcome.Events page -> send(request, page);
                 case FeedOutcome.Rejection rejection ->
-                        fail(problem(rejection, request.filter().bucket()));
-                case Failure failure -> fail(FailureMapper.problem(failure, false));
+                        exchange.problem(problem(rejection, request.filter().bucket()));
+                case Failure failure -> exchange.problem(FailureMapper.problem(failure, false));
             }
         }
 
@@ -179,16 +173,6 @@ public final class ChangesRoute {
             if (request != null && stream != null && !stream.isFull()) {
                 next = null;
                 fetch(request);
-            }
-        }
-
-        private void fail(Problem problem) {
-            if (stream != null && hasBegun) {
-                stream.end(
-                        ("event: problem\ndata: " + new String(problem.toJson(), UTF_8) + "\n\n")
-                                .getBytes(UTF_8));
-            } else {
-                exchange.problem(problem);
             }
         }
     }

@@ -124,6 +124,15 @@ public final class LockRoutes {
             exchange.abandon();
             return;
         }
+        Problem loss =
+                request instanceof LockRequest.Take && !(outcome instanceof LockOutcome.Failed)
+                        ? exchange.lostAccess()
+                        : null;
+        if (loss != null) {
+            giveBack(request, outcome);
+            exchange.problem(loss);
+            return;
+        }
         String lock = "lock '" + request.name() + "'";
         switch (outcome) {
             case LockOutcome.Held held -> {

@@ -173,6 +173,7 @@ public record Watches(
         }
 
         private void take(T result, boolean isLast) {
+            exchange.requireAccess();
             isReading = false;
             if (isLast || !isKnown.test(result)) {
                 respond.accept(result);

@@ -1,7 +1,6 @@
 package coterie.http.keys;
 
 import static org.assertj.core.api.Assertions.assertThat;
-import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
@@ -10,6 +9,7 @@ import coterie.replication.agreed.Command;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.replication.agreed.LeaseMetadata;
+import coterie.replication.api.Failure;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.StrongOutcome;
@@ -19,7 +19,6 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ChangePosition;
 import coterie.storage.version.Content;
-import java.io.UncheckedIOException;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -142,7 +141,7 @@ class ChangesRouteTest {
     }
 
     @Test
-    void aStreamIsBrokenOffOnceItsCallerLosesAccess() throws InterruptedException {
+    void aStreamEndsWithTheReasonOnceItsCallerLosesAccess() throws InterruptedException {
         api.feeds.outcome = null;
         try (RawClient client = send(STREAM)) {
             next(api.feeds.pages).accept(page(1, 1));
@@ -151,9 +150,9 @@ class ChangesRouteTest {
                     new Command.AddCredential(
                             new Credential("a", "h", List.of(Grant.parse("admin")))));
             second.accept(page(1, 1));
-            assertThatThrownBy(client::receive)
-                    .isInstanceOf(UncheckedIOException.class)
-                    .hasMessageContaining("ended");
+            assertThat(client.receive().text())
+                    .containsOnlyOnce("event: change")
+                    .containsPattern("event: problem\ndata: .*401.*\n\n$");
         }
     }
 
@@ -207,5 +206,27 @@ class ChangesRouteTest {
             api.gate.drain();
             assertProblem(first.receive(), 503, "stopping");
         }
+    }
+
+    @Test
+    void aTransientFailureTellsAnEventSourceToReconnect() throws InterruptedException {
+        String accept = "Accept: text/event-stream";
+        String retry = "event: problem\ndata: .*%s.*\nretry: 1000\n%s\n$";
+        assertProblem(api.request("GET", FEED, accept), 409, "no change feed");
+        api.feeds.outcome = Failure.Overloaded.OVERLOADED;
+        assertProblem(api.request("GET", FEED), 429, "overloaded");
+        assertThat(api.request("GET", FEED, accept).text()).matches(retry.formatted("429", ""));
+
+        api.feeds.outcome = null;
+        try (RawClient client = send(STREAM)) {
+            next(api.feeds.pages).accept(page(1, 1));
+            next(api.feeds.pages);
+            api.gate.drain();
+            assertThat(client.receive().text()).containsPattern(retry.formatted("stopping", ""));
+        }
+        RawClient.Response draining = api.request("GET", FEED, accept, "Last-Event-ID: abc");
+        assertThat(draining.status()).isEqualTo(200);
+        assertThat(draining.given("Content-Type")).isEqualTo("text/event-stream");
+        assertThat(draining.text()).matches(retry.formatted("503", "id: abc\n"));
     }
 }

@@ -1,0 +1,165 @@
+package coterie.http.edge;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.http.ApiServer;
+import coterie.http.FakeStrongKeys;
+import coterie.http.RawClient;
+import coterie.replication.agreed.Command;
+import coterie.replication.agreed.Credential;
+import coterie.replication.agreed.Grant;
+import coterie.replication.agreed.LeaseMetadata;
+import coterie.ring.Epoch;
+import coterie.security.AccessTokens;
+import java.io.UncheckedIOException;
+import java.util.List;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Requests whose caller loses access while they are in progress. */
+@Timeout(60)
+class RevocationTest {
+    private static final String ADMIN_TOKEN = AccessTokens.create("ops");
+    private static final String APP_TOKEN = AccessTokens.create("app");
+    private static final Command ADD_ADMIN = add("ops", AccessTokens.hash(ADMIN_TOKEN), "admin");
+    private static final Command ADD_APP = add("app", AccessTokens.hash(APP_TOKEN), "admin");
+    private static final String ADMIN = "Authorization: Bearer " + ADMIN_TOKEN;
+    private static final String APP = "Authorization: Bearer " + APP_TOKEN + "\r\n";
+
+    private final FakeStrongKeys strong = new FakeStrongKeys();
+    @AutoClose private final ApiServer api = new ApiServer(3, strong);
+    @AutoClose private final RawClient client = api.client();
+
+    enum Loss {
+        TOKEN_REVOKED,
+        ACCESS_CONTROL_TURNED_ON,
+        ROLE_NARROWED
+    }
+
+    private static Command add(String name, String hash, String role) {
+        return new Command.AddCredential(new Credential(name, hash, List.of(Grant.parse(role))));
+    }
+
+    private void sendHeaders(Loss loss, String request, String headers) {
+        api.store.agree(new Command.SetLease(LeaseMetadata.DEFAULT.heldNanos(), Epoch.FIRST));
+        if (loss == Loss.TOKEN_REVOKED) {
+            api.store.agree(ADD_APP);
+        }
+        client.send(
+                request
+                        + " HTTP/1.1\r\nHost: localhost\r\n"
+                        + (loss == Loss.TOKEN_REVOKED ? APP : "")
+                        + headers
+                        + "\r\n");
+    }
+
+    private void post(Loss loss, String path, String type, String body) {
+        sendHeaders(
+                loss,
+                "POST " + path,
+                "Content-Type: " + type + "\r\nContent-Length: " + body.length() + "\r\n");
+        client.send(body);
+    }
+
+    private void inflict(Loss loss) {
+        api.store.agree(ADD_ADMIN);
+        switch (loss) {
+            case TOKEN_REVOKED -> api.store.agree(new Command.RevokeCredential("app"));
+            case ROLE_NARROWED -> api.store.agree(add(Credential.ANONYMOUS, "", "write:other"));
+            case ACCESS_CONTROL_TURNED_ON -> {}
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"TOKEN_REVOKED, kv", "ACCESS_CONTROL_TURNED_ON, strong", "ROLE_NARROWED, kv"})
+    void aWatchRevealsNotEvenTheEntityTag(Loss loss, String space) throws InterruptedException {
+        String key = "/v1/" + space + "/b/k";
+        sendHeaders(loss, "GET " + key + "?wait=50s", "");
+        Runnable signal = api.feeds.signals.take();
+        inflict(loss);
+        api.put(key, "secret", ADMIN);
+        signal.run();
+        RawClient.Response response = client.receive();
+        assertThat(response.status()).isEqualTo(401);
+        assertThat(response.header("ETag")).isNull();
+    }
+
+    @Test
+    void aWatchOutlivesChangesOfOtherTokens() throws InterruptedException {
+        sendHeaders(Loss.TOKEN_REVOKED, "GET /v1/kv/b/k?wait=50s", "");
+        Runnable signal = api.feeds.signals.take();
+        api.store.agree(ADD_ADMIN);
+        api.put("/v1/kv/b/k", "v", ADMIN);
+        signal.run();
+        assertThat(client.receive().text()).isEqualTo("v");
+    }
+
+    @Test
+    void aSlowReadIsRejected() throws InterruptedException {
+        api.put("/v1/kv/b/k", "secret");
+        api.store.holdsResponses = true;
+        sendHeaders(Loss.TOKEN_REVOKED, "GET /v1/kv/b/k", "");
+        Runnable respond = api.store.heldResponses.take();
+        inflict(Loss.TOKEN_REVOKED);
+        respond.run();
+        assertThat(client.receive().status()).isEqualTo(401);
+    }
+
+    @Test
+    void aSlowUploadIsNotWritten() {
+        sendHeaders(
+                Loss.TOKEN_REVOKED,
+                "PUT /v1/kv/b/k",
+                "Expect: 100-continue\r\nContent-Length: 1\r\n");
+        assertThat(client.receive().status()).isEqualTo(100);
+        inflict(Loss.TOKEN_REVOKED);
+        assertThat(client.send("v").receive().status()).isEqualTo(401);
+        assertThat(api.store.puts).isEmpty();
+    }
+
+    @Test
+    void aBatchDeliversNoFurtherValueAndStartsNoFurtherWrite() throws InterruptedException {
+        api.put("/v1/kv/b/k", "secret");
+        api.store.holdsResponses = true;
+        String line = "{\"op\":\"%s\",\"bucket\":\"b\",\"key\":\"k\"}\n";
+        post(
+                Loss.ROLE_NARROWED,
+                "/v1/batch",
+                "application/x-ndjson",
+                line.formatted("get") + line.formatted("delete"));
+        Runnable respond = api.store.heldResponses.take();
+        api.store.holdsResponses = false;
+        inflict(Loss.ROLE_NARROWED);
+        respond.run();
+        assertThat(client.receive().text().lines())
+                .hasSize(2)
+                .allMatch(result -> result.startsWith("{\"status\":401"));
+        assertThat(api.store.puts).hasSize(1);
+    }
+
+    @Test
+    void aWaiterDoesNotKeepTheLock() throws InterruptedException {
+        String take = "{\"owner\":\"a\",\"ttl\":\"1h\",\"wait\":\"30s\"}";
+        api.send("POST", "/v1/locks/l", take);
+        int before = strong.requests.size();
+        post(Loss.ROLE_NARROWED, "/v1/locks/l", "application/json", take);
+        strong.awaitRequests(before + 1);
+        inflict(Loss.ROLE_NARROWED);
+        api.request("DELETE", "/v1/locks/l?token=1", ADMIN);
+        assertThat(client.receive().status()).isEqualTo(401);
+        assertThat(api.send("POST", "/v1/locks/l", take, ADMIN).status()).isEqualTo(200);
+    }
+
+    @Test
+    void aBackupIsBrokenOff() {
+        api.duringBackup = () -> inflict(Loss.TOKEN_REVOKED);
+        sendHeaders(Loss.TOKEN_REVOKED, "GET /v1/node/backup", "");
+        assertThatThrownBy(client::receive)
+                .isInstanceOf(UncheckedIOException.class)
+                .hasMessageContaining("ended");
+    }
+}
