@@ -111,6 +111,7 @@ public final class FeedReplica {
         ChangeScan scan = request.changes().scan();
         Waiters.Waiter waiter =
                 waiters.add(
+                        new Waiters.RequestId(from, request.id()),
                         new Waiters.Topic(scan.filter().bucket(), null, scan.filter().ofCells()),
                         null,
                         request.waitMillis(),
@@ -130,6 +131,11 @@ public final class FeedReplica {
     }
 
     private void watch(NodeId from, PeerRequest.Watch request) {
+        Waiters.RequestId id = new Waiters.RequestId(from, request.id());
+        if (request.waitMillis() == 0) {
+            waiters.cancel(id);
+            return;
+        }
         Key key = request.key();
         Consumer<Stamp> reply =
                 stamp ->
@@ -142,6 +148,7 @@ public final class FeedReplica {
         }
         Waiters.Waiter waiter =
                 waiters.add(
+                        id,
                         new Waiters.Topic(key.bucket(), key, request.isStrong()),
                         request.known(),
                         request.waitMillis(),

@@ -7,7 +7,9 @@ import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Stamp;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
@@ -23,6 +25,7 @@ public final class KeyWatch extends Operation<Void> {
     private final @Nullable Stamp read;
     private final Runnable signal;
     private final Set<NodeId> replicas = new TreeSet<>();
+    private final Map<NodeId, Long> lastRequests = new TreeMap<>();
 
     /** May be called on any thread. */
     public KeyWatch(
@@ -44,8 +47,20 @@ public final class KeyWatch extends Operation<Void> {
         ringChanged();
     }
 
+    /** Repeats each request without a wait, which frees its place at the replica. */
     public void cancel() {
-        end();
+        if (!hasEnded()) {
+            end();
+            lastRequests.forEach((replica, id) -> {
+                if (shard().canSendTo(replica)) {
+                    shard().environment().send(replica, request(id, Stamp.NONE, 0));
+                }
+            });
+        }
+    }
+
+    private PeerRequest.Watch request(long id, @Nullable Stamp known, int waitMillis) {
+        return new PeerRequest.Watch(id, shard().epoch(), key, isStrong, known, waitMillis);
     }
 
     @Override
@@ -63,9 +78,10 @@ public final class KeyWatch extends Operation<Void> {
     private void await(NodeId replica, @Nullable Stamp known) {
         call(
                 replica,
-                id ->
-                        new PeerRequest.Watch(
-                                id, shard().epoch(), key, isStrong, known, remainingMillis()),
+                id -> {
+                    lastRequests.put(replica, id);
+                    return request(id, known, remainingMillis());
+                },
                 reply ->
                         reply.stamps().stream()
                                 .limit(1)

@@ -3,6 +3,7 @@ package coterie.replication.feed;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
+import coterie.ring.NodeId;
 import coterie.storage.ChangeListener;
 import coterie.storage.Stamp;
 import java.util.HashMap;
@@ -24,19 +25,29 @@ final class Waiters {
     private final ShardContext shard;
     private final ChangeListener listener;
     private final Map<Topic, Set<Waiter>> byTopic = new HashMap<>();
-    private int count;
+    private final Map<RequestId, Waiter> byRequest = new HashMap<>();
+
+    /** Identifies a peer's request. */
+    record RequestId(NodeId from, long id) {}
 
     /** One key, or with null all keys of the bucket. */
     record Topic(String bucket, @Nullable Key key, boolean isStrong) {}
 
     /** One request. It gets at most one reply, and none if its time runs out. */
     final class Waiter {
+        private final RequestId request;
         private final Topic topic;
         private final @Nullable Stamp known;
         private final Consumer<Stamp> reply;
         private final Environment.Timer timer;
 
-        private Waiter(Topic topic, @Nullable Stamp known, long nanos, Consumer<Stamp> reply) {
+        private Waiter(
+                RequestId request,
+                Topic topic,
+                @Nullable Stamp known,
+                long nanos,
+                Consumer<Stamp> reply) {
+            this.request = request;
             this.topic = topic;
             this.known = known;
             this.reply = reply;
@@ -46,7 +57,6 @@ final class Waiters {
         /** Replies, unless the request knows this stamp. */
         void offer(Stamp stamp) {
             if (!stamp.equals(known) && remove()) {
-                timer.cancel();
                 reply.accept(stamp);
             }
         }
@@ -59,7 +69,9 @@ final class Waiters {
             if (others.isEmpty()) {
                 byTopic.remove(topic);
             }
-            if (--count == 0) {
+            timer.cancel();
+            byRequest.remove(request);
+            if (byRequest.isEmpty()) {
                 shard.engine().listen(null);
             }
             return true;
@@ -75,17 +87,36 @@ final class Waiters {
      * Returns null if too many wait. Otherwise the caller must check for a change that came before.
      */
     @Nullable Waiter add(
-            Topic topic, @Nullable Stamp known, int waitMillis, Consumer<Stamp> reply) {
-        if (count == shard.scaledSize(MAX_WAITERS)) {
+            RequestId request,
+            Topic topic,
+            @Nullable Stamp known,
+            int waitMillis,
+            Consumer<Stamp> reply) {
+        cancel(request);
+        if (byRequest.size() >= shard.scaledSize(MAX_WAITERS)) {
             return null;
         }
-        if (count++ == 0) {
+        if (byRequest.isEmpty()) {
             shard.engine().listen(listener);
         }
         Waiter waiter =
-                new Waiter(topic, known, Math.min(MAX_WAIT_NANOS, waitMillis * 1_000_000L), reply);
+                new Waiter(
+                        request,
+                        topic,
+                        known,
+                        Math.min(MAX_WAIT_NANOS, waitMillis * 1_000_000L),
+                        reply);
         byTopic.computeIfAbsent(topic, _ -> new LinkedHashSet<>()).add(waiter);
+        byRequest.put(request, waiter);
         return waiter;
+    }
+
+    /** Removes a request without a reply, if it still waits. */
+    void cancel(RequestId request) {
+        Waiter waiter = byRequest.get(request);
+        if (waiter != null) {
+            waiter.remove();
+        }
     }
 
     boolean has(Topic topic) {
