@@ -29,6 +29,7 @@ import coterie.ring.PartitionId;
 import coterie.storage.Stamp;
 import java.util.List;
 import java.util.Set;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -88,6 +89,13 @@ public final class StrongShard {
     }
 
     private void carryOut(StrongRequest request, Consumer<StrongOutcome> listener) {
+        carryOut(request, listener, (rest, held) -> transactions.resume(rest, held, listener));
+    }
+
+    private void carryOut(
+            StrongRequest request,
+            Consumer<StrongOutcome> listener,
+            BiConsumer<StrongRequest, RegisterOutcome.Seen> onIntent) {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         step(
                 request,
@@ -96,7 +104,7 @@ public final class StrongShard {
                         case StrongOutcome ended -> listener.accept(ended);
                         case RegisterOutcome.Seen held -> {
                             long left = Math.max(0, deadline - shard.environment().nanos());
-                            transactions.resume(request.within(left), held, listener);
+                            onIntent.accept(request.within(left), held);
                         }
                     }
                 });
@@ -118,17 +126,24 @@ public final class StrongShard {
                 left -> coordinator.request(request.within(left), listener));
     }
 
-    /** Reads a key in a state whose ballot is at least the one of this stamp. */
+    /**
+     * Reads a key in a state whose ballot is at least the one of this stamp, and whose transaction,
+     * if any, is decided.
+     */
     public void readSettled(
             Key key, Stamp stamp, long timeoutNanos, Consumer<StrongOutcome> listener) {
         long deadline = shard.environment().nanos() + timeoutNanos;
         Consumer<@Nullable Failure> read =
                 failure -> {
                     long left = Math.max(1, deadline - shard.environment().nanos());
-                    if (failure == null) {
-                        request(new StrongRequest(key, null, null, left), listener);
-                    } else {
+                    if (failure != null) {
                         listener.accept(failure);
+                    } else if (shard.inFlight().admit(listener)) {
+                        Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
+                        carryOut(
+                                new StrongRequest(key, null, null, left),
+                                client,
+                                (rest, held) -> transactions.readDecided(rest, held, client));
                     }
                 };
         shard.awaitCopies(

@@ -39,24 +39,36 @@ record IntentResolver(DeadlineScope task) {
 
     /** The same, where the register was just read. */
     void interpret(Key key, Seen seen, Consumer<Seen> listener) {
+        interpret(key, seen, false, listener);
+    }
+
+    /**
+     * @param awaitsDecision whether to wait like a writer until this intent's attempt has ended
+     */
+    void interpret(Key key, Seen seen, boolean awaitsDecision, Consumer<Seen> listener) {
         Intent intent = seen.state().intent();
         if (intent == null) {
             listener.accept(seen);
             return;
         }
         task.happened(Event.INTENT_MET);
-        new TransactionRecordKey(task, intent.id())
-                .read(stored -> {
-                    if (stored != null && stored.isOf(intent.attempt())) {
-                        if (stored.record().isOpen()) {
-                            listener.accept(resolved(seen, false));
-                        } else {
-                            ended(key, seen, stored.record().isCommitted(), listener);
-                        }
-                    } else {
+        Consumer<TransactionRecordKey.@Nullable Stored> onRecord =
+                stored -> {
+                    if (stored == null || !stored.isOf(intent.attempt())) {
                         confirmVoid(key, intent, listener);
+                    } else if (stored.record().isOpen()) {
+                        listener.accept(resolved(seen, false));
+                    } else {
+                        ended(key, seen, stored.record().isCommitted(), listener);
                     }
-                });
+                };
+        TransactionRecordKey record = new TransactionRecordKey(task, intent.id());
+        if (awaitsDecision) {
+            task.waitsAt(key);
+            record.awaitEnd(intent.attempt(), onRecord);
+        } else {
+            record.read(onRecord);
+        }
     }
 
     /**

@@ -122,6 +122,23 @@ public final class Transactions {
         }
     }
 
+    /**
+     * Reads a key once the attempt whose intent was seen has ended. A commit changes only the
+     * record, so a change feed that passed an open intent would miss it until the intent's removal.
+     */
+    public void readDecided(StrongRequest read, Seen seen, Consumer<StrongOutcome> listener) {
+        DeadlineScope task = new DeadlineScope(site, read.timeoutNanos(), listener::accept);
+        new IntentResolver(task)
+                .interpret(
+                        read.key(),
+                        seen,
+                        true,
+                        now -> {
+                            task.end();
+                            listener.accept(StrongOutcome.of(now.state()));
+                        });
+    }
+
     private static void proceed(
             DeadlineScope task,
             StrongRequest request,

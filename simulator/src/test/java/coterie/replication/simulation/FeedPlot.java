@@ -13,15 +13,19 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
 import coterie.replication.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Set;
 import java.util.SortedMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
@@ -31,6 +35,8 @@ import org.jspecify.annotations.Nullable;
 final class FeedPlot {
     private static final long SECOND_NANOS = 1_000 * Scenario.MILLIS;
     private static final long TIMEOUT_NANOS = 3 * SECOND_NANOS;
+    private static final String ONCE = "lasting-once";
+
     private static final Command FEED =
             new Command.SetBucket(
                     ExpiryInterceptor.PREFIX, BucketProperties.DEFAULT.withFeed(40_000, 1));
@@ -43,6 +49,12 @@ final class FeedPlot {
     private final SimulatedCluster cluster;
     private final SplittableRandom random;
     private final List<FeedConsumer> consumers;
+    private final List<Key> keys = new ArrayList<>(KEYS);
+
+    /** The keys of acknowledged transactions. Each is written only once. */
+    private final List<Key> committed = new ArrayList<>();
+
+    private final Set<Key> missedWhenCaughtUp = new TreeSet<>();
     private int values;
 
     FeedPlot(SimulatedCluster cluster) {
@@ -69,6 +81,11 @@ final class FeedPlot {
 
     /** A response that comes after the consumer has given up on it is dropped. */
     private void poll(FeedConsumer consumer) {
+        boolean isStrong = consumer.filter.ofCells();
+        if (isStrong && !cluster.isHealing() && random.nextInt(6) == 0) {
+            withAnyNode(this::transact);
+        }
+        List<Key> due = isStrong ? List.copyOf(committed) : List.of();
         boolean[] isOver = {false};
         Runnable next =
                 () -> {
@@ -87,10 +104,34 @@ final class FeedPlot {
                         consumer.request(node, 1 + random.nextInt(20), random.nextInt(2_000)),
                         outcome -> {
                             if (!isOver[0]) {
-                                consumer.take(node, outcome);
+                                if (consumer.take(node, outcome)) {
+                                    due.stream()
+                                            .filter(key -> !consumer.copy.containsKey(key))
+                                            .forEach(missedWhenCaughtUp::add);
+                                }
                                 next.run();
                             }
                         }));
+    }
+
+    private void transact(Node node) {
+        String id = ONCE + values++;
+        List<TransactionRequest.Part> parts =
+                Stream.of(id + "a", id + "b", id + "c")
+                        .map(name ->
+                                new TransactionRequest.Part(
+                                        Key.of(ExpiryInterceptor.PREFIX, name.getBytes(UTF_8)),
+                                        Condition.Always.ALWAYS,
+                                        NamedValues.named(name, 0)))
+                        .toList();
+        parts.forEach(part -> keys.add(part.key()));
+        node.transact(
+                new TransactionRequest(id, parts, null, TIMEOUT_NANOS),
+                outcome -> {
+                    if (outcome instanceof TransactionOutcome.Committed) {
+                        parts.forEach(part -> committed.add(part.key()));
+                    }
+                });
     }
 
     private void write() {
@@ -153,7 +194,9 @@ final class FeedPlot {
                         .anyMatch(one -> one.node().strongStatus().lostPartitions() > 0);
         for (FeedConsumer consumer : hasLoss ? consumers.subList(0, 1) : consumers) {
             SortedMap<Key, List<String>> stored = new TreeMap<>();
-            for (Key key : KEYS) {
+            for (Key key : consumer.filter.ofCells() ? keys : KEYS) {
+                // One at a time, because a node admits only a few requests.
+                cluster.schedule().time().advance(SECOND_NANOS / 20);
                 read(
                         node,
                         key,
@@ -171,6 +214,9 @@ final class FeedPlot {
                 violations.add("the bucket has " + stored + ", but the copy " + consumer.copy);
             }
             consumer.returned.forEach(name -> violations.add(name + " came back"));
+        }
+        if (!hasLoss && !missedWhenCaughtUp.isEmpty()) {
+            violations.add("the consumer caught up without the committed " + missedWhenCaughtUp);
         }
         return violations;
     }

@@ -14,16 +14,20 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.ProposalResult;
 import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Condition;
+import coterie.replication.transaction.TransactionCleanup;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ChangeFilter;
@@ -34,8 +38,12 @@ import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Objects;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -469,5 +477,121 @@ class FeedTest {
         nodes.pass(500);
 
         assertThat(signals).containsExactly(3, 3);
+    }
+
+    /** Starts a transaction on node 3, which learns of its intent only when the result is run. */
+    private Runnable openTransaction(List<Object> outcomes) {
+        List<Runnable> delayed = new ArrayList<>();
+        Set<Long> intents = new HashSet<>();
+        wires.loses =
+                (from, _, message) -> {
+                    if (message instanceof RegisterRequest.Propose step && from.equals(id(3))) {
+                        if (step.action() instanceof StrongRequest.Intend) {
+                            intents.add(step.id());
+                        }
+                        return step.action() instanceof StrongRequest.Resolve;
+                    }
+                    return message instanceof RegisterReply.ProposeReply reply
+                            && intents.contains(reply.id())
+                            && delayed.add(() -> nodes.node(3).received(from, message));
+                };
+        TransactionRequest.Part part =
+                new TransactionRequest.Part(KEY, Condition.Always.ALWAYS, value("new"));
+        nodes.node(3)
+                .transact(
+                        new TransactionRequest("t", List.of(part), null, TIMEOUT_NANOS),
+                        outcomes::add);
+        nodes.pass(200);
+        assertThat(delayed).hasSize(1);
+        return delayed.getFirst();
+    }
+
+    @Test
+    void aTransactionThatCommitsAfterItsIntentWasReadReachesFeedsAndWatches() {
+        FeedConsumer consumer = consumer(true);
+        List<Object> outcomes = new ArrayList<>();
+        Runnable commit = openTransaction(outcomes);
+        Node node = nodes.node(1);
+        int[] signals = {0};
+        var _ = node.watch(KEY, true, null, 50_000 * Scenario.MILLIS, () -> signals[0]++);
+        var _ = node.changes(consumer.request(node, 100, 0), page -> consumer.take(node, page));
+        nodes.pass(200);
+        signals[0] = 0;
+        commit.run();
+        nodes.pass(200);
+        assertThat(outcomes).singleElement().isInstanceOf(TransactionOutcome.Committed.class);
+        assertCopy(consumer, "new");
+
+        nodes.machines.get(3).crash();
+        nodes.pass(TransactionCleanup.LEFT_MILLIS + 2_000);
+        assertThat(signals[0]).isPositive();
+    }
+
+    @Test
+    void noCaughtUpPageLacksACommittedTransactionHoweverItsStepsAreDelayed() {
+        FeedConsumer consumer = consumer(true);
+        SplittableRandom random = new SplittableRandom(1);
+        wires.loses =
+                (from, to, message) -> {
+                    if (!(message instanceof RegisterRequest.Propose)) {
+                        return false;
+                    }
+                    Node receiver =
+                            Objects.requireNonNull(nodes.cluster.machine(to).process()).node();
+                    nodes.cluster
+                            .schedule()
+                            .after(
+                                    random.nextLong(100 * Scenario.MILLIS),
+                                    "a slow step",
+                                    () -> receiver.received(from, message));
+                    return true;
+                };
+        for (int i = 0; i < 12; i++) {
+            String name = "t" + i;
+            List<TransactionRequest.Part> parts =
+                    Stream.of("a", "b", "c")
+                            .map(key -> Key.of(KEY.bucket(), key.getBytes(UTF_8)))
+                            .map(key ->
+                                    new TransactionRequest.Part(
+                                            key, Condition.Always.ALWAYS, value(name)))
+                            .toList();
+            List<Object> outcomes = new ArrayList<>();
+            nodes.node(i % 4)
+                    .transact(
+                            new TransactionRequest(name, parts, null, TIMEOUT_NANOS),
+                            outcomes::add);
+            while (outcomes.isEmpty()) {
+                poll(consumer, random.nextInt(4), 100);
+            }
+            assertThat(outcomes).singleElement().isInstanceOf(TransactionOutcome.Committed.class);
+            catchUp(consumer, 100);
+            assertThat(consumer.copy.values()).hasSize(3).containsOnly(List.of(name));
+        }
+        assertThat(consumer.returned).isEmpty();
+    }
+
+    @Test
+    void aTransactionWhoseCoordinatorDiedDoesNotHoldUpTheFeed() {
+        FeedConsumer consumer = consumer(true);
+        nodes.putStrong(0, value("old"));
+        var _ = openTransaction(new ArrayList<>());
+        nodes.machines.get(3).crash();
+        nodes.pass(200);
+        assertThat(poll(consumer, 1, 100)).isTrue();
+        assertThat(consumer.copy.get(KEY)).containsExactly("old");
+    }
+
+    @Test
+    void aCancelledWatchLeavesNothingWaitingAtTheReplicas() {
+        Runnable cancel =
+                nodes.node(3).watch(KEY, false, Stamp.NONE, 50_000 * Scenario.MILLIS, () -> {});
+        nodes.pass(100);
+        cancel.run();
+        nodes.pass(100);
+        List<NodeId> woken = new ArrayList<>();
+        wires.loses = (from, _, message) -> message instanceof PeerReply.Stamped && woken.add(from);
+        nodes.put(0, value("v"), null, 3);
+        nodes.pass(100);
+        assertThat(woken).isEmpty();
     }
 }
