@@ -21,6 +21,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.cluster.ClusterView;
 import coterie.storage.StoredRecord;
+import coterie.storage.version.Value;
 import coterie.text.Quantities;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -153,10 +154,29 @@ public final class BucketRoutes {
         }
         proposals.propose(
                 exchange,
-                command,
+                timed(command),
                 timeoutNanos,
                 "the bucket",
                 _ -> exchange.json(200, document(command.properties())));
+    }
+
+    /** Adds the cluster time, without which raising a feed's retention invalidates its cursors. */
+    private Command.SetBucket timed(Command.SetBucket set) {
+        long wanted = set.properties().changesMillis();
+        if (wanted == 0 || !cluster.agreed().supports(ClusterVersion.V0_4)) {
+            return set;
+        }
+        long nowMillis = cluster.clusterMillis();
+        if (nowMillis != Value.NO_TIME) {
+            return new Command.SetBucket(set.bucket(), set.properties(), set.forgets(), nowMillis);
+        }
+        long before = cluster.agreed().bucket(set.bucket()).changesMillis();
+        if (before != 0 && before < wanted) {
+            throw new RequestRejectedException(
+                    Problem.notReady(
+                            "raising changes needs cluster time, which this node has not received yet"));
+        }
+        return set;
     }
 
     /** What is left out takes its default. */
@@ -198,7 +218,7 @@ public final class BucketRoutes {
                                 "ttl", ttl.isTextual() ? ttl.textValue() : ttl.toString());
         long changesMillis = changesMillis(document.get("changes"));
         try {
-            // The id is ignored if the bucket already has a feed with this retention.
+            // The id is ignored if the bucket's feed continues.
             return new BucketProperties(replicas, r, w, kind, conflict)
                     .withTtl(ttlMillis)
                     .withFeed(changesMillis, ThreadLocalRandom.current().nextLong() | 1);

@@ -66,7 +66,7 @@ public final class ChangesRoute {
         expired.increment();
         String cause =
                 rejection == FeedOutcome.Rejection.TOO_OLD
-                        ? "the consumer last caught up longer ago than the bucket's property changes allows"
+                        ? "the consumer last caught up longer ago than the bucket's property changes allowed"
                         : "the bucket's property changes was altered, or the cluster was restored";
         return Problem.of(
                 ProblemCode.CURSOR_EXPIRED, cause + "; discard the copy, and use since=start");

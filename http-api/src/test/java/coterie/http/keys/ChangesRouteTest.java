@@ -5,10 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import coterie.http.ApiServer;
 import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.replication.agreed.LeaseMetadata;
+import coterie.replication.agreed.MetadataCodec;
 import coterie.replication.api.Failure;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
@@ -18,7 +20,9 @@ import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ChangePosition;
+import coterie.storage.binary.MalformedException;
 import coterie.storage.version.Content;
+import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -228,5 +232,32 @@ class ChangesRouteTest {
         assertThat(draining.status()).isEqualTo(200);
         assertThat(draining.given("Content-Type")).isEqualTo("text/event-stream");
         assertThat(draining.text()).matches(retry.formatted("503", "id: abc\n"));
+    }
+
+    private long feedIdAfterSetting(String retention) {
+        assertThat(api.put("/v1/buckets/b", "{\"changes\":\"" + retention + "\"}").status())
+                .isEqualTo(200);
+        return api.store.agreed().bucket("b").feedId();
+    }
+
+    @Test
+    void aRaisedRetentionContinuesTheFeedOnceNoMemberCanBeOlder() throws MalformedException {
+        upgrade();
+        api.store.clusterMillis = TimeUnit.DAYS.toMillis(100);
+        long first = feedIdAfterSetting("1d");
+        long second = feedIdAfterSetting("2d");
+        assertThat(second).isNotEqualTo(first);
+
+        api.store.agree(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
+        assertThat(feedIdAfterSetting("7d")).isEqualTo(second);
+        assertThat(
+                        MetadataCodec.decodeState(MetadataCodec.encode(api.store.agreed()))
+                                .bucket("b")
+                                .oldestCursorMillis())
+                .isEqualTo(TimeUnit.DAYS.toMillis(98));
+
+        api.store.clusterMillis = Value.NO_TIME;
+        assertProblem(api.put("/v1/buckets/b", "{\"changes\":\"9d\"}"), 503, "cluster time");
+        assertThat(feedIdAfterSetting("1d")).isNotEqualTo(second);
     }
 }

@@ -233,12 +233,9 @@ public record ClusterMetadata(
         // Until the copies are agreed on, a member may run a version whose state has no earlier n.
         boolean remembers = strong.hasCopies() && !set.forgets();
         BucketProperties wanted = set.properties();
-        boolean keepsFeed = wanted.changesMillis() == before.changesMillis();
         changed.put(
                 set.bucket(),
-                wanted.withFeed(
-                                wanted.changesMillis(),
-                                keepsFeed ? before.feedId() : wanted.feedId())
+                continuingFeed(before, set)
                         .after(
                                 remembers
                                         ? before.earlierN().with(before.n())
@@ -248,6 +245,24 @@ public record ClusterMetadata(
                 new ClusterMetadata(
                         membership, addresses, changed, id, strong, credentials, lease, next),
                 null);
+    }
+
+    /**
+     * A lower retention starts a new feed, or a node that has not heard of it would accept a cursor
+     * whose tombstones the replicas have purged.
+     */
+    private BucketProperties continuingFeed(BucketProperties before, Command.SetBucket set) {
+        long millis = set.properties().changesMillis();
+        if (before.feedId() == 0 || millis < before.changesMillis()) {
+            return set.properties();
+        }
+        BucketProperties continued = set.properties().withFeed(millis, before.feedId());
+        if (millis == before.changesMillis()) {
+            return continued.withOldestCursor(before.oldestCursorMillis());
+        }
+        return set.atMillis() != 0 && supports(ClusterVersion.V0_4)
+                ? continued.withOldestCursor(before.oldestCursorAt(set.atMillis()))
+                : set.properties();
     }
 
     /** Raising the version keeps out releases that ignore this command. */

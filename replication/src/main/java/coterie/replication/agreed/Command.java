@@ -104,9 +104,16 @@ public sealed interface Command {
      * Sets all properties of a bucket.
      *
      * @param forgets whether the bucket's earlier values of n are ignored from now on
+     * @param atMillis the cluster time of the request, or 0. With it, a feed whose retention is
+     *     raised keeps its cursors. It requires {@link ClusterVersion#V0_4}
      */
-    record SetBucket(String bucket, BucketProperties properties, boolean forgets)
+    record SetBucket(String bucket, BucketProperties properties, boolean forgets, long atMillis)
             implements Command {
+
+        /** One without a time. */
+        public SetBucket(String bucket, BucketProperties properties, boolean forgets) {
+            this(bucket, properties, forgets, 0);
+        }
 
         /** One that forgets nothing. */
         public SetBucket(String bucket, BucketProperties properties) {

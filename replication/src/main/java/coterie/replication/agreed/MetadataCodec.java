@@ -44,6 +44,9 @@ public final class MetadataCodec {
      */
     private static final int STATE_FORMAT_WITH_LEASE = 5;
 
+    /** A bucket with a feed ends with the time of its oldest valid cursor. */
+    private static final int STATE_FORMAT_WITH_OLDEST_CURSOR = 6;
+
     /** The version of a command's layout. */
     public static final int COMMAND_FORMAT = 1;
 
@@ -68,6 +71,7 @@ public final class MetadataCodec {
     private static final int REMOVE_BUCKET_AND_EARLIER_N = 19;
     private static final int SET_BUCKET_EXTENDED = 20;
     private static final int UPGRADE = 21;
+    private static final int SET_BUCKET_AT = 22;
 
     /** A word in place of a number of replicas is told from {@link #FIRST_WORD} on. */
     private static final List<ReplicaCount.Word> WORDS = List.of(ReplicaCount.Word.values());
@@ -112,6 +116,9 @@ public final class MetadataCodec {
                     }
                     if (format >= STATE_FORMAT_WITH_LEASE) {
                         putExtended(out, properties);
+                    }
+                    if (format >= STATE_FORMAT_WITH_OLDEST_CURSOR && properties.feedId() != 0) {
+                        out.varint(properties.oldestCursorMillis());
                     }
                 });
         if (format >= STATE_FORMAT_WITH_ID) {
@@ -184,8 +191,13 @@ public final class MetadataCodec {
                             .after(
                                     new ReplicationFactors(
                                             format < STATE_FORMAT_WITH_STRONG ? 0 : in.u16()));
-            buckets.put(
-                    name, format < STATE_FORMAT_WITH_LEASE ? properties : extended(in, properties));
+            if (format >= STATE_FORMAT_WITH_LEASE) {
+                properties = extended(in, properties);
+            }
+            if (format >= STATE_FORMAT_WITH_OLDEST_CURSOR && properties.feedId() != 0) {
+                properties = properties.withOldestCursor(in.varint());
+            }
+            buckets.put(name, properties);
         }
         return buckets;
     }
@@ -303,8 +315,12 @@ public final class MetadataCodec {
             case CANCEL -> new Command.Cancel();
             case SET_BUCKET, SET_BUCKET_ANEW ->
                     new Command.SetBucket(bucket(in), properties(in), kind == SET_BUCKET_ANEW);
-            case SET_BUCKET_EXTENDED ->
-                    new Command.SetBucket(bucket(in), extended(in, properties(in)), in.u8() != 0);
+            case SET_BUCKET_EXTENDED, SET_BUCKET_AT ->
+                    new Command.SetBucket(
+                            bucket(in),
+                            extended(in, properties(in)),
+                            in.u8() != 0,
+                            kind == SET_BUCKET_AT ? in.u64() : 0);
             case DROPPED -> new Command.Dropped(new NodeId(in.text()), MembershipCodec.epoch(in));
             case RELOCATE -> new Command.Relocate(new NodeId(in.text()), address(in));
             case GO_ON -> new Command.NewGeneration(MembershipCodec.epoch(in));
@@ -362,13 +378,21 @@ public final class MetadataCodec {
     }
 
     private static void put(Output out, Command.SetBucket set) {
-        boolean isExtended = set.properties().isExtended();
-        out.u8(isExtended ? SET_BUCKET_EXTENDED : set.forgets() ? SET_BUCKET_ANEW : SET_BUCKET);
+        boolean hasTime = set.atMillis() != 0;
+        boolean isExtended = hasTime || set.properties().isExtended();
+        if (isExtended) {
+            out.u8(hasTime ? SET_BUCKET_AT : SET_BUCKET_EXTENDED);
+        } else {
+            out.u8(set.forgets() ? SET_BUCKET_ANEW : SET_BUCKET);
+        }
         out.text(set.bucket());
         put(out, set.properties());
         if (isExtended) {
             putExtended(out, set.properties());
             out.u8(set.forgets() ? 1 : 0);
+        }
+        if (hasTime) {
+            out.u64(set.atMillis());
         }
     }
 

@@ -16,6 +16,8 @@ import coterie.storage.StoredRecord;
  *     applies to strong keys too
  * @param changesMillis how long a consumer of the change feed may stay away, or 0 for no feed
  * @param feedId changes whenever all cursors become invalid; 0 for no feed
+ * @param oldestCursorMillis the cluster time before which cursors had expired when the retention
+ *     was last raised, or 0. They stay expired, because their tombstones may be purged
  */
 public record BucketProperties(
         int n,
@@ -26,7 +28,8 @@ public record BucketProperties(
         ReplicationFactors earlierN,
         long ttlMillis,
         long changesMillis,
-        long feedId) {
+        long feedId,
+        long oldestCursorMillis) {
     /** The shortest time to live. */
     public static final long MIN_TTL_MILLIS = 1_000;
 
@@ -81,25 +84,54 @@ public record BucketProperties(
     /** Of a bucket that has had no other n. */
     public BucketProperties(
             int n, ReplicaCount r, ReplicaCount w, Quorum.Kind kind, Conflict conflict) {
-        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0);
+        this(n, r, w, kind, conflict, ReplicationFactors.NONE, 0, 0, 0, 0);
     }
 
     /** The same, of a bucket that has had these numbers of replicas. */
     public BucketProperties after(ReplicationFactors had) {
         return new BucketProperties(
-                n, r, w, kind, conflict, had.without(n), ttlMillis, changesMillis, feedId);
+                n,
+                r,
+                w,
+                kind,
+                conflict,
+                had.without(n),
+                ttlMillis,
+                changesMillis,
+                feedId,
+                oldestCursorMillis);
     }
 
     /** The same with this default time to live, or with 0 for none. */
     public BucketProperties withTtl(long millis) {
         return new BucketProperties(
-                n, r, w, kind, conflict, earlierN, millis, changesMillis, feedId);
+                n,
+                r,
+                w,
+                kind,
+                conflict,
+                earlierN,
+                millis,
+                changesMillis,
+                feedId,
+                oldestCursorMillis);
     }
 
     /** The same with this change feed, or with 0 ms for none. */
     public BucketProperties withFeed(long millis, long id) {
         return new BucketProperties(
-                n, r, w, kind, conflict, earlierN, ttlMillis, millis, millis == 0 ? 0 : id);
+                n, r, w, kind, conflict, earlierN, ttlMillis, millis, millis == 0 ? 0 : id, 0);
+    }
+
+    /** The same with another {@link #oldestCursorMillis}. */
+    public BucketProperties withOldestCursor(long millis) {
+        return new BucketProperties(
+                n, r, w, kind, conflict, earlierN, ttlMillis, changesMillis, feedId, millis);
+    }
+
+    /** At this cluster time, a consumer must have caught up no earlier than the result. */
+    public long oldestCursorAt(long nowMillis) {
+        return Math.max(oldestCursorMillis, nowMillis - changesMillis);
     }
 
     /** Whether it has a property that version 0.2.0 cannot read. */

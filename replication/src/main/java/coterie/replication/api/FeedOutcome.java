@@ -36,7 +36,7 @@ public sealed interface FeedOutcome permits FeedOutcome.Events, FeedOutcome.Reje
     /** Why the request can never succeed. */
     enum Rejection implements FeedOutcome {
         NO_FEED,
-        /** The cursor is from before the retention was changed, or the cluster restored. */
+        /** The cursor is from before the retention was lowered, or the cluster restored. */
         OTHER_FEED,
         /** Tombstones that the consumer has not seen may have been purged. */
         TOO_OLD

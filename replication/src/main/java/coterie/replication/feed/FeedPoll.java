@@ -78,7 +78,7 @@ public final class FeedPoll extends Operation<FeedOutcome> {
                             "a change feed needs cluster time, which this node has not received yet"));
         } else if (cursor.feedId() != bucket.feedId()) {
             finish(FeedOutcome.Rejection.OTHER_FEED);
-        } else if (cursor.millis() < nowMillis - bucket.changesMillis()) {
+        } else if (cursor.millis() < bucket.oldestCursorAt(nowMillis)) {
             finish(FeedOutcome.Rejection.TOO_OLD);
         } else if (!hasEnded()) {
             pass = new FeedPass(shard(), request, cursor, reader, this::passed);

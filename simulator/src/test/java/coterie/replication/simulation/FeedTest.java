@@ -7,6 +7,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.replication.Node;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.FeedOutcome;
@@ -593,5 +594,31 @@ class FeedTest {
         nodes.put(0, value("v"), null, 3);
         nodes.pass(100);
         assertThat(woken).isEmpty();
+    }
+
+    @Test
+    void aLongerRetentionKeepsValidCursorsButRevivesNoExpiredOne() {
+        setFeed(5_000, 1);
+        FeedConsumer expired = new FeedConsumer(FeedConsumer.all(nodes.cluster, false), fault);
+        FeedConsumer away = new FeedConsumer(expired.filter, fault);
+        catchUp(expired, 100);
+        nodes.pass(6_000);
+        catchUp(away, 100);
+        Node node = nodes.node(0);
+        Command upgrade = new Command.Upgrade(ClusterVersion.V0_4, node.adopted());
+        nodes.ask(listener -> node.propose(upgrade, TIMEOUT_NANOS, listener::accept));
+        for (long millis : List.of(60_000L, 60_000L, 90_000L)) {
+            Command raise =
+                    new Command.SetBucket(
+                            KEY.bucket(),
+                            BucketProperties.DEFAULT.withFeed(millis, 3),
+                            false,
+                            node.clusterMillis());
+            nodes.ask(listener -> node.propose(raise, TIMEOUT_NANOS, listener::accept));
+        }
+        nodes.pass(6_000);
+        catchUp(away, 100);
+        catchUp(expired, 100);
+        assertThat(List.of(away.restarts, expired.restarts)).containsExactly(0, 1);
     }
 }
