@@ -4,9 +4,11 @@ import static coterie.cli.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.linesOf;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Coterie;
+import coterie.replication.agreed.ClusterVersion;
 import coterie.verify.Canary;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -74,11 +76,7 @@ class MixedClusterTest {
                 assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
                 System.out.println(load.assertGood());
             }
-            cluster.kill(1);
-            cluster.runs(1, released);
-            cluster.launch(1);
-            assertThat(Objects.requireNonNull(cluster.process(1)).line())
-                    .contains("newer than this program");
+            assertLockedOut(cluster, released, "newer than this program");
         }
     }
 
@@ -138,17 +136,11 @@ class MixedClusterTest {
                                                 UTF_8)
                                         .contains("siblings"));
                 assertThat(version(cluster, 1)).isEqualTo(version(cluster, 3));
-                assertThat(cluster.client(1).get("/metrics").body())
-                        .asString(UTF_8)
-                        .contains("event=\"folder-rolled-back\"} 0");
+                assertNoRestoreWasDetected(cluster);
                 assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
                 System.out.println(load.assertGood());
             }
-            cluster.kill(1);
-            cluster.runs(1, released);
-            cluster.launch(1);
-            assertThat(Objects.requireNonNull(cluster.process(1)).line())
-                    .contains("newer than this program");
+            assertLockedOut(cluster, released, "newer than this program");
         }
     }
 
@@ -189,6 +181,101 @@ class MixedClusterTest {
             await("the previous token is revoked", () -> atOldNode.applyAsInt(first) == 401);
             assertThat(atOldNode.applyAsInt(second)).isEqualTo(200);
         }
+    }
+
+    /** The load also includes maps and a change feed. */
+    @Test
+    void version030IsUpgradedNodeByNodeAndCanBeRolledBackWhileTheUpgradeIsHeld() throws Exception {
+        String released = ReleasedBuild.classPath("0.3.0", "target/launcher/node");
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, 3, 5, "--anti-entropy.interval=30s")) {
+            IntStream.of(0, 1, 2, 4).forEach(node -> cluster.runs(node, released));
+            cluster.startAll();
+            await(
+                    "the feed is on",
+                    () -> FeedEndToEndTest.turnOn(cluster.client(0), "canary") == 200);
+            TestTables.create(cluster.client(0), "released", 3);
+            Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
+            try (Load load = new Load(new Canary(client, "canary", true, true, true))) {
+                writeThroughAll(cluster, "released", 0, 1, 2);
+                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                await("n4 is active", () -> activeMembers(cluster, 2) == 4);
+                assertThat(version(cluster, 0)).isNotEqualTo(version(cluster, 3));
+                assertImportAndExportAgree(cluster, 0, 3);
+                restart(cluster, load, 0, null);
+                awaitSafe(cluster);
+                TestTables.create(cluster.client(0), "mixed", 3);
+                assertTablesAndExpiryWork(cluster);
+
+                cluster.tells(2, "--upgrade.hold");
+                restart(cluster, load, 2, null);
+                restart(cluster, load, 1, null);
+                assertTablesAndExpiryWork(cluster);
+                restart(cluster, load, 1, released);
+                awaitSafe(cluster);
+                assertTablesAndExpiryWork(cluster);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                assertNoRestoreWasDetected(cluster);
+
+                restart(cluster, load, 1, null);
+                assertThat(isFinal(cluster)).isFalse();
+                cluster.tells(2);
+                restart(cluster, load, 2, null);
+                await("the upgrade is final", () -> isFinal(cluster));
+                assertNoRestoreWasDetected(cluster);
+                assertTablesAndExpiryWork(cluster);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                System.out.println(load.assertGood());
+            }
+            NodeUnderTest joining = cluster.join(4, 0);
+            assertThat(joining.line()).contains("cannot join", "upgrade the node");
+            assertThat(joining.exitStatus()).isNotZero();
+            assertThat(cluster.document(0, "/v1/cluster").path("members")).hasSize(4);
+            assertLockedOut(cluster, released, "supports only formats up to 4");
+        }
+    }
+
+    /** A rolling restart waits for this, so old and new nodes must read each other's reports. */
+    private static void awaitSafe(PartitionableCluster cluster) {
+        for (int node : List.of(0, 1)) {
+            await(
+                    "the cluster is safe",
+                    () ->
+                            cluster.document(node, "/v1/cluster/safety")
+                                    .path("verdict")
+                                    .asText()
+                                    .equals("safe"));
+        }
+    }
+
+    private static void assertTablesAndExpiryWork(PartitionableCluster cluster) {
+        for (int node : List.of(0, 1)) {
+            await("expiry is available", () -> putExpiring(cluster, node) == 204);
+            await(
+                    "the value has expired",
+                    () -> cluster.client(1 - node).get("/v1/kv/expiring/k").status() == 404);
+            assertThat(TestTables.count(cluster.client(node), "released")).isEqualTo(3);
+            assertThat(TestTables.count(cluster.client(node), "mixed")).isEqualTo(3);
+        }
+    }
+
+    private static void assertNoRestoreWasDetected(PartitionableCluster cluster) {
+        assertThat(cluster.client(1).get("/metrics").body())
+                .asString(UTF_8)
+                .contains("event=\"folder-rolled-back\"} 0");
+    }
+
+    private static boolean isFinal(PartitionableCluster cluster) {
+        return linesOf(cluster.data(1).resolve("coterie.folder"))
+                .contains("format " + ClusterVersion.LATEST.directoryFormat());
+    }
+
+    private static void assertLockedOut(
+            PartitionableCluster cluster, String released, String reason) {
+        cluster.kill(1);
+        cluster.runs(1, released);
+        cluster.launch(1);
+        assertThat(Objects.requireNonNull(cluster.process(1)).line()).contains(reason);
     }
 
     /** The old node gets single requests, and the new one batches. */

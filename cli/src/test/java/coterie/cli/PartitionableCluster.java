@@ -92,7 +92,7 @@ final class PartitionableCluster implements AutoCloseable {
         return "n" + (node + 1);
     }
 
-    private Path data(int node) {
+    Path data(int node) {
         return directory.resolve(id(node));
     }
 

@@ -44,7 +44,7 @@ final class ReleasedBuild {
     /** The changelog maps versions to commits. */
     private static String commitOf(String version) throws IOException {
         Matcher mapping =
-                Pattern.compile(Pattern.quote(version) + " is commit (\\p{XDigit}+)")
+                Pattern.compile(Pattern.quote(version) + " is (?:commit )?(\\p{XDigit}{7,})")
                         .matcher(Files.readString(ROOT.resolve("CHANGELOG.md")));
         assertThat(mapping.find()).as("CHANGELOG.md names the commit of %s", version).isTrue();
         return mapping.group(1);
