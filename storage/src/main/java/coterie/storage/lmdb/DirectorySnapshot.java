@@ -5,10 +5,8 @@ import coterie.storage.core.ShardCopy;
 import java.io.IOException;
 import java.io.OutputStream;
 import java.nio.file.Path;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.concurrent.locks.LockSupport;
 
 /**
  * A point-in-time snapshot of each shard of a running node, including everything synced before it.
@@ -16,9 +14,6 @@ import java.util.concurrent.locks.LockSupport;
  * opens, reads and closes it.
  */
 public final class DirectorySnapshot implements AutoCloseable {
-
-    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(30);
-    private static final Duration PAUSE = Duration.ofMillis(5);
 
     private final List<LmdbView> views = new ArrayList<>();
 
@@ -42,17 +37,7 @@ public final class DirectorySnapshot implements AutoCloseable {
                                         directory.toFile().getUsableSpace(),
                                         Math.max(1L << 36, shard.tables().endBytes())));
             }
-            List<Engine.Flush> flushes = new ArrayList<>(image.begun);
-            long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
-            for (flushes.removeIf(Engine.Flush::isDone);
-                    !flushes.isEmpty();
-                    flushes.removeIf(Engine.Flush::isDone)) {
-                if (System.nanoTime() - deadline > 0) {
-                    throw new IOException(
-                            "a shard cannot store its commit log: its disk is full or has failed");
-                }
-                LockSupport.parkNanos(PAUSE.toNanos());
-            }
+            LmdbShard.await(image.begun);
             for (LmdbShard shard : shards) {
                 shard.tables().imaging().open();
                 image.views.add(shard.tables().imaging());

@@ -8,7 +8,10 @@ import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.locks.LockSupport;
 import java.util.function.LongSupplier;
 import java.util.random.RandomGenerator;
 
@@ -20,6 +23,9 @@ record LmdbShard(
         Path directory,
         StorageSettings settings,
         DiskSpace space) {
+
+    private static final Duration FLUSH_TIMEOUT = Duration.ofSeconds(30);
+    private static final Duration FLUSH_POLL_INTERVAL = Duration.ofMillis(5);
 
     /**
      * Opens the shard in a directory, and starts its threads.
@@ -67,7 +73,25 @@ record LmdbShard(
         }
     }
 
+    /** Blocks until the flushes are done. */
+    static void await(List<Engine.Flush> flushes) throws IOException {
+        long deadline = System.nanoTime() + FLUSH_TIMEOUT.toNanos();
+        for (Engine.Flush flush : flushes) {
+            while (!flush.isDone()) {
+                if (System.nanoTime() - deadline > 0) {
+                    throw new IOException(
+                            "a shard cannot store its commit log: its disk is full or has failed");
+                }
+                LockSupport.parkNanos(FLUSH_POLL_INTERVAL.toNanos());
+            }
+        }
+    }
+
     Compaction compaction() throws IOException {
+        // The tables still hold the values whose deletes are only in the commit log.
+        try (Engine.Flush flush = engine.flush()) {
+            await(List.of(flush));
+        }
         return new Compaction(tables, directory, settings, space);
     }
 
