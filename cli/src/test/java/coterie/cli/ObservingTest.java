@@ -4,6 +4,7 @@ import static coterie.cli.PartitionableCluster.await;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.contentOf;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.sun.net.httpserver.HttpServer;
@@ -176,14 +177,8 @@ class ObservingTest {
                     Request.of("PUT", "/v1/buckets/b")
                             .with("X-Request-Id", "ticket-7")
                             .withBody("a/b", "{}".getBytes(UTF_8));
-            assertThat(
-                            Coterie.builder(url)
-                                    .token(token)
-                                    .build()
-                                    .send(request)
-                                    .join()
-                                    .header("X-Request-Id"))
-                    .isEqualTo("ticket-7");
+            Coterie ann = Coterie.builder(url).token(token).build();
+            assertThat(ann.send(request).join().header("X-Request-Id")).isEqualTo("ticket-7");
             String[] join = {
                 "serve",
                 "--id=n2",
@@ -216,6 +211,7 @@ class ObservingTest {
                     .hasSize(4)
                     .endsWith("ann ticket-7 PUT /v1/buckets/b 200")
                     .anyMatch(line -> line.contains("ann [admin:*]"));
+            assertMassDeletionIsAudited(url, token, audit);
             assertThat(node.errors()).contains("ticket-7").doesNotContain(secret, token, "$2a$");
         }
     }
@@ -258,5 +254,14 @@ class ObservingTest {
                         });
             }
         }
+    }
+
+    private static void assertMassDeletionIsAudited(String url, String token, Path audit) {
+        new ApiClient(url)
+                .with("Authorization", "Bearer " + token)
+                .request("DELETE", "/v1/kv/b?all=true", Map.of(), null);
+        PartitionableCluster.await(
+                "the status is logged", () -> contentOf(audit.toFile()).contains("b?all=true "));
+        assertThat(contentOf(audit.toFile())).containsPattern("ann.*begins DELETE .*all=true");
     }
 }

@@ -64,7 +64,9 @@ public enum ApiOperation {
     }
 
     boolean isAudited() {
-        return need == RequiredRole.ADMIN || need == RequiredRole.ADMIN_OF_ALL;
+        return need == RequiredRole.ADMIN
+                || need == RequiredRole.ADMIN_OF_ALL
+                || this == PREFIX_DELETE;
     }
 
     String label() {

@@ -163,6 +163,12 @@ public final class RequestTelemetry {
         var _ = Logging.flushed(AUDIT_TIMEOUT).thenRun(onceLogged);
     }
 
+    /** Audits a destructive request before it has any effect, in case the node crashes. */
+    public void begins(Runnable onceLogged) {
+        log(() -> AUDIT.info("begins {} {}", request.method(), request.uri()));
+        var _ = Logging.flushed(AUDIT_TIMEOUT).thenRun(onceLogged);
+    }
+
     void failed(Throwable failure) {
         log(() -> LOG.error("{} {} failed", request.method(), request.uri(), failure));
     }

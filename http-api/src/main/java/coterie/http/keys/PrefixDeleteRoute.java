@@ -12,6 +12,7 @@ import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.http.edge.Subrequests;
+import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
@@ -21,10 +22,10 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Condition;
 import coterie.ring.Key;
-import java.nio.charset.StandardCharsets;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.Objects;
 import java.util.Set;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
@@ -50,22 +51,33 @@ public record PrefixDeleteRoute(
     public void deleteOrdinary(HttpExchange exchange, RequestTarget target) {
         String bucket = KeyPath.bucket(target.path());
         RequestHeaders.rejectThoseOfOneKey(exchange.headers(), "a delete of many keys");
-        RequestHeaders reads = keys.headers(exchange, bucket, RequestKind.READ);
+        RequestHeaders reads =
+                overlapping(keys.headers(exchange, bucket, RequestKind.READ), bucket);
         RequestHeaders writes = keys.headers(exchange, bucket, RequestKind.WRITE);
-        // A listing's default of one replica could miss keys that a read would find.
-        ReplicaCount r = reads.count();
-        if (r == null) {
-            r =
-                    reads.isSession()
-                            ? ReplicaCount.Word.QUORUM
-                            : keys.cluster().agreed().bucket(bucket).r();
-        }
+
         deletePage(
                 exchange,
-                page(target, bucket, r, reads.timeoutNanos()),
+                page(target, bucket, reads.count(), reads.timeoutNanos()),
                 keys.store()::list,
                 ApiOperation.DELETE,
                 (key, nanos, listener) -> keys.readAndDelete(key, reads, writes, nanos, listener));
+    }
+
+    /** At a low R, the listing and the reads would skip the keys that a stale replica lacks. */
+    private RequestHeaders overlapping(RequestHeaders asked, String bucket) {
+        if (asked.count() != null) {
+            return asked;
+        }
+        BucketProperties properties = keys.cluster().agreed().bucket(bucket);
+        int members = keys.cluster().claimants();
+        int n = Objects.requireNonNullElse(asked.n(), Math.min(properties.n(), members));
+        ReplicaCount r = properties.overlappingR(members);
+        if (r.of(n) > n) {
+            r = ReplicaCount.Word.ALL;
+        } else if (asked.isSession() && r.of(n) < ReplicaCount.Word.QUORUM.of(n)) {
+            r = ReplicaCount.Word.QUORUM;
+        }
+        return new RequestHeaders(asked.n(), r, asked.kind(), null, asked.timeoutNanos());
     }
 
     public void deleteStrong(HttpExchange exchange, RequestTarget target) {
@@ -120,12 +132,7 @@ public record PrefixDeleteRoute(
             RequestTarget target, String bucket, @Nullable ReplicaCount r, long timeoutNanos) {
         Map<String, byte[]> parameters = target.parameters(PARAMETERS);
         ListRequest page = list.request(parameters, bucket, r, timeoutNanos);
-        byte[] given = parameters.get("all");
-        String all = given == null ? "false" : new String(given, StandardCharsets.UTF_8);
-        if (!all.equals("true") && !all.equals("false")) {
-            throw HeaderValues.oneOf("query parameter all", all, "true or false");
-        }
-        if (page.prefix().length == 0 && all.equals("false")) {
+        if (!RangeQuery.flag(parameters, "all") && page.prefix().length == 0) {
             throw RequestRejectedException.badRequest(
                     "the prefix is empty: give a prefix, or all=true to delete every key of '"
                             + bucket
@@ -140,8 +147,7 @@ public record PrefixDeleteRoute(
             BiConsumer<ListRequest, Consumer<ListOutcome>> listing,
             ApiOperation operation,
             Deleter deleter) {
-        listing.accept(
-                request,
+        Consumer<ListOutcome> listener =
                 outcome ->
                         exchange.onLoop(() -> {
                             switch (outcome) {
@@ -163,7 +169,8 @@ public record PrefixDeleteRoute(
                                                 FailureMapper.problem(failure, false)
                                                         .with("outcome", "not-applied"));
                             }
-                        }));
+                        });
+        exchange.report().begins(() -> exchange.onLoop(() -> listing.accept(request, listener)));
     }
 
     private record KeyDelete(Key key, ApiOperation operation, Deleter deleter)

@@ -74,7 +74,7 @@ final class RangeQuery {
         return PartitionId.of(number);
     }
 
-    private static boolean flag(Map<String, byte[]> parameters, String name) {
+    static boolean flag(Map<String, byte[]> parameters, String name) {
         byte[] given = parameters.get(name);
         String text = given == null ? "false" : new String(given, UTF_8);
         if (!text.equals("true") && !text.equals("false")) {

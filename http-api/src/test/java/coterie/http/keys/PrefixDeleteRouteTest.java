@@ -16,6 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 class PrefixDeleteRouteTest {
@@ -148,5 +149,26 @@ class PrefixDeleteRouteTest {
                 .isEqualTo("quorum");
         assertThat(api.store.agreed().buckets()).containsOnlyKeys("b");
         assertThat(api.store.agreed().supports(ClusterVersion.V0_3)).isFalse();
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            value = {
+                "{\"r\":1}|2",
+                "{\"w\":1}|3",
+                "{\"r\":1,\"w\":3}|1",
+                "{\"n\":5,\"r\":5}|3",
+                "{\"n\":2,\"r\":1}|2"
+            })
+    void theListingAndTheReadsOverlapEveryWrite(String properties, int replicas) {
+        api.store.agree(new Command.SetStrongCopies(3));
+        api.put("/v1/buckets/b", properties);
+        store("/v1/kv/b", "k");
+
+        api.request("DELETE", "/v1/kv/b?all=true");
+
+        assertThat(api.store.lists.getLast().r().of(3)).isEqualTo(replicas);
+        assertThat(api.store.gets.getLast().r().of(3)).isEqualTo(replicas);
     }
 }

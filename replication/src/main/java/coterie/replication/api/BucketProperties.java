@@ -139,6 +139,29 @@ public record BucketProperties(
         return ttlMillis != 0 || changesMillis != 0;
     }
 
+    /**
+     * The bucket's r, raised if necessary so that a read overlaps every write that w primaries
+     * stored, also under an earlier n.
+     *
+     * @param members how many members may hold partitions
+     */
+    public ReplicaCount overlappingR(int members) {
+        int replicas = Math.min(n, members);
+        int holders = w.of(replicas);
+        for (int earlier : earlierN.values()) {
+            int before = Math.min(earlier, members);
+            holders =
+                    Math.min(
+                            holders,
+                            Math.min(w.of(before), before) - Math.max(0, before - replicas));
+        }
+        int required = replicas - Math.max(1, holders) + 1;
+        if (r.of(replicas) > replicas) {
+            return ReplicaCount.Word.ALL;
+        }
+        return r.of(replicas) >= required ? r : new ReplicaCount.Exactly(required);
+    }
+
     private static void check(String name, ReplicaCount count, int n) {
         if (count instanceof ReplicaCount.Exactly exactly
                 && (exactly.value() < 1 || exactly.value() > n)) {
