@@ -144,7 +144,7 @@ public record BatchRoute(
                         BodyReader.tooLarge("the update of " + json.length + " bytes", maxBytes));
             }
             String requestId = StrongHeaders.requestId("id", fields.optional("id"));
-            return route.keys().update(key, json, requestId, route.maxValueBytes());
+            return route.keys().update(key, json, requestId, route.maxValueBytes(), false);
         }
 
         private Value value(Key key, BatchBody.Entry entry) {

@@ -91,9 +91,10 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     /**
      * Parses the update of a map, as the value to {@link #put}.
      *
+     * @param isForced whether the map is exempt from the bucket's ttl and last-write-wins
      * @throws RequestRejectedException if it is invalid, or the bucket cannot hold maps
      */
-    Value update(Key key, byte[] json, @Nullable String requestId, int maxBytes) {
+    Value update(Key key, byte[] json, @Nullable String requestId, int maxBytes, boolean isForced) {
         MapUpdate update = MapUpdateBody.parse(json, requestId, maxBytes);
         if (update.added().size() > MapUpdate.MAX_ENTRIES) {
             throw new RequestRejectedException(
@@ -102,12 +103,14 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
         }
         VersionGate.require(cluster, ClusterVersion.V0_3, "the update of a map");
         BucketProperties bucket = cluster.agreed().bucket(key.bucket());
-        if (bucket.ttlMillis() != 0
-                || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS) {
+        if (!isForced
+                && (bucket.ttlMillis() != 0
+                        || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS)) {
             throw new RequestRejectedException(
                     Problem.of(
                             ProblemCode.CONFLICT,
-                            "the bucket '%s' has %s, so it cannot hold maps"
+                            ("the bucket '%s' has %s, which does not apply to maps; remove the"
+                                            + " property, or force the update")
                                     .formatted(
                                             key.bucket(),
                                             bucket.ttlMillis() != 0

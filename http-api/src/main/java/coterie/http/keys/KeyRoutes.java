@@ -166,7 +166,7 @@ public final class KeyRoutes {
     /** Updates a map. */
     public void post(HttpExchange exchange, RequestTarget target) {
         Key key = KeyPath.key(target.path());
-        target.parameters(Set.of());
+        boolean isForced = RangeQuery.flag(target.parameters(Set.of("force")), "force");
         RequestHeaders asked = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
         ContextTokens.Seen seen = seen(key, asked);
@@ -178,7 +178,8 @@ public final class KeyRoutes {
                         write(
                                 exchange,
                                 key,
-                                keys.update(key, json, requestId, contents.maxValueBytes()),
+                                keys.update(
+                                        key, json, requestId, contents.maxValueBytes(), isForced),
                                 seen,
                                 asked,
                                 body));
