@@ -7,11 +7,15 @@ import coterie.client.Request;
 import coterie.client.Response;
 import coterie.http.document.ClusterDocument;
 import coterie.http.edge.PercentEncoding;
+import coterie.replication.agreed.Grant;
 import coterie.ring.Key;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
 import java.util.Collections;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -154,6 +158,11 @@ final class ApiClient {
                 throw ProblemException.of(this);
             }
             return this;
+        }
+
+        /** Whether it is a problem document with this code. */
+        boolean isProblem(String code) {
+            return status >= 400 && ProblemException.of(this).hasCode(code);
         }
 
         /** The document of a successful response. */
@@ -309,10 +318,76 @@ final class ApiClient {
                         + "' unchanged; use the URL of a node, or turn off the proxy's path normalization");
     }
 
+    /**
+     * Check this first, because the first request for strong keys activates them in the cluster.
+     */
+    boolean hasStrongKeys() {
+        return document("/v1/node").at("/strong/inUse").asBoolean();
+    }
+
+    /**
+     * Fails unless the caller has the role on all buckets, so that a command does not stop halfway.
+     */
+    void requireRole(Grant.Role role, Collection<String> buckets) {
+        ApiResponse response = get("/v1/caller").successfulOrAbsent();
+        if (response.status() == 404) {
+            return; // An old node. It still checks each request.
+        }
+        JsonNode caller = KeyPages.parse(response.body());
+        List<Grant> grants = new ArrayList<>();
+        caller.path("roles").forEach(text -> grants.add(Grant.parse(text.asText())));
+        for (String bucket : buckets) {
+            if (grants.stream().noneMatch(grant -> grant.allows(role, bucket))) {
+                throw new ProblemException(
+                        "forbidden: this command requires the role %s:%s, but '%s' has %s; nothing was changed"
+                                .formatted(role, bucket, caller.path("name").asText(), grants));
+            }
+        }
+    }
+
+    /** The bucket's r, raised if necessary so that reads overlap the writes at its w. */
+    String overlappingR(String bucket, Map<String, String> headers) {
+        JsonNode properties = properties(bucket, headers);
+        int n = properties.path("n").asInt();
+        int w = replicas(properties.path("w"), n);
+        if (replicas(properties.path("r"), n) + w > n) {
+            return properties.path("r").asText();
+        }
+        // Unlike numbers, these are also valid with fewer than n members.
+        return 2 * w >= n ? "quorum" : "all";
+    }
+
+    private static int replicas(JsonNode count, int n) {
+        return switch (count.asText()) {
+            case "all" -> n;
+            case "quorum" -> n / 2 + 1;
+            default -> count.asInt(1);
+        };
+    }
+
+    /** The number of hints that the reachable members hold, or 0 if the node does not report it. */
+    long pendingHints() {
+        ApiResponse safety = get("/v1/cluster/safety");
+        long hints = 0;
+        if (safety.status() == 200) {
+            for (JsonNode node : KeyPages.parse(safety.body()).path("nodes")) {
+                for (JsonNode target : node.path("hints")) {
+                    hints += target.path("hints").asLong();
+                }
+            }
+        }
+        return hints;
+    }
+
     /** A bucket's properties. */
     JsonNode properties(String bucket) {
+        return properties(bucket, Map.of());
+    }
+
+    private JsonNode properties(String bucket, Map<String, String> headers) {
         String name = PercentEncoding.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
-        return document("/v1/buckets/" + name);
+        return KeyPages.parse(
+                request("GET", "/v1/buckets/" + name, headers, null).successful().body());
     }
 
     ApiResponse get(String target) {

@@ -11,8 +11,8 @@ import java.util.Set;
 import java.util.concurrent.Semaphore;
 
 /**
- * Stores imported lines with two batches: one reads their keys, and one writes the values that
- * differ. Thread-safe.
+ * Stores imported lines with three batches: one reads their keys, one writes the values that
+ * differ, and one looks for the duplicates of an overlapping import. Thread-safe.
  */
 final class BatchImport {
 
@@ -21,7 +21,7 @@ final class BatchImport {
 
     /** Hears of each line that needs no further request. */
     interface Progress {
-        void done(boolean wasWritten);
+        void done(Pending line, boolean wasWritten);
 
         void failed(Pending line, RuntimeException cause);
     }
@@ -83,9 +83,10 @@ final class BatchImport {
                     if (!held.isFound() && held.status() != 404) {
                         return true;
                     }
-                    if (ImportedLine.isIn(held.status(), held.line(), line.line().wanted())) {
+                    if (ImportedLine.isIn(
+                            target, held.status(), held.line(), line.line().wanted())) {
                         done.add(line.place());
-                        progress.done(false);
+                        progress.done(line, false);
                     } else {
                         ObjectLine.Restored value = line.line().wanted().getFirst();
                         changed.add(line);
@@ -106,15 +107,44 @@ final class BatchImport {
             progress.failed(changed.getFirst(), e);
             return;
         }
+        List<Pending> stored = new ArrayList<>();
         for (int i = 0; i < results.size(); i++) {
             Batches.Result result = results.get(i);
             if (result.status() == 204 && result.context() != null) {
                 written.put(path(changed.get(i)), result.context());
                 done.add(changed.get(i).place());
-                progress.done(true);
+                progress.done(changed.get(i), true);
+                stored.add(changed.get(i));
             } else if (result.status() >= 500) {
                 done.add(changed.get(i).place());
                 progress.failed(changed.get(i), result.problem());
+            }
+        }
+        mergeDuplicates(stored, written);
+    }
+
+    private void mergeDuplicates(List<Pending> stored, Map<String, String> written) {
+        List<Pending> suspects = new ArrayList<>();
+        Iterator<Pending> unread = stored.iterator();
+        batches.read(
+                stored.stream()
+                        .map(line -> Batches.request("get", target.bucket(), key(line), null, null))
+                        .toList(),
+                target.readHeaders(),
+                held -> {
+                    Pending line = unread.next();
+                    if (held.status() != 200 && held.status() != 404) {
+                        suspects.add(line);
+                    }
+                    return true;
+                });
+        unread.forEachRemaining(suspects::add);
+        for (Pending line : suspects) {
+            try {
+                line.line().mergeDuplicates(target, written);
+            } catch (ProblemException | UnreachableException e) {
+                progress.failed(line, e);
+                return;
             }
         }
     }

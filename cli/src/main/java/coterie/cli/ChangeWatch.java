@@ -15,6 +15,9 @@ import org.jspecify.annotations.Nullable;
  */
 final class ChangeWatch {
 
+    private static final String CONTINUES =
+            "\nThe change continues or has ended; run 'status' with the URL of a remaining member.";
+
     private static final long PAUSE_MILLIS = 500;
 
     /** How often in a row nobody may answer before the watch is given up. */
@@ -25,11 +28,14 @@ final class ChangeWatch {
 
     private final ChangeDocument change;
     private final boolean isCancelling;
+    private final ApiClient given;
+    private final long epoch;
     private final List<ApiClient> nodes = new ArrayList<>();
     private final PrintStream out = System.err;
     private final boolean isTerminal;
     private String lastSaid = "";
     private boolean seenCancelled;
+    private String clusterId = "";
 
     /**
      * @param plan as it was answered
@@ -37,6 +43,8 @@ final class ChangeWatch {
     ChangeWatch(ApiClient api, PlanDocument plan) {
         this.change = plan.changeOrBlank();
         this.isCancelling = plan.cancelled();
+        this.given = api;
+        this.epoch = plan.epoch();
         this.nodes.add(api);
         this.isTerminal = isTerminal();
     }
@@ -101,27 +109,39 @@ final class ChangeWatch {
      * left, any other.
      */
     private ClusterDocument ask() {
-        for (int round = 0; true; round++) {
-            UnreachableException silent = null;
+        String obstacle = "no member that responds knows of the change";
+        for (int round = 0; round <= MAX_SILENT_ROUNDS; round++) {
             for (ApiClient node : List.copyOf(nodes)) {
                 try {
                     ClusterDocument cluster = node.status();
-                    know(node, cluster);
-                    return cluster;
-                } catch (UnreachableException e) {
-                    silent = e;
+                    // To another cluster or a lagging member, the change would appear to have
+                    // ended.
+                    if ((node.equals(given) || cluster.cluster().equals(clusterId))
+                            && cluster.epoch() >= epoch) {
+                        know(node, cluster);
+                        return cluster;
+                    }
+                } catch (UnreachableException | ProblemException e) {
+                    if (e instanceof ProblemException problem
+                            && problem.isAccessDenied()
+                            && node.equals(given)) {
+                        throw problem.with(CONTINUES);
+                    }
+                    obstacle = String.valueOf(e.getMessage());
                 }
-            }
-            if (silent != null && round >= MAX_SILENT_ROUNDS) {
-                throw silent;
             }
             pause();
         }
+        throw new ProblemException("unreachable: " + obstacle + CONTINUES);
     }
 
     private void know(ApiClient answered, ClusterDocument cluster) {
+        clusterId = cluster.cluster();
         nodes.clear();
         nodes.add(answered);
+        if (!answered.equals(given)) {
+            nodes.add(given);
+        }
         for (ClusterDocument.Member member : cluster.members()) {
             if (member.http() != null) {
                 nodes.add(answered.at(member.http()));

@@ -83,8 +83,23 @@ final class ClientOptions {
         return new ApiClient(builder().build());
     }
 
+    MemberClients members(ApiClient any) {
+        String[] urls = urls();
+        return new MemberClients(
+                any,
+                urls.length == 1
+                        ? List.of(any)
+                        : Arrays.stream(urls)
+                                .map(one -> new ApiClient(builder(one).build()))
+                                .toList());
+    }
+
     Coterie.Builder builder() {
-        Coterie.Builder builder = ApiClient.builder(urls());
+        return builder(urls());
+    }
+
+    private Coterie.Builder builder(String... urls) {
+        Coterie.Builder builder = ApiClient.builder(urls);
         try {
             if (credentials == null) {
                 credentials = readCredentials();
@@ -249,12 +264,20 @@ final class ClientOptions {
                 paramLabel = "R",
                 description =
                         "the number of replicas that must respond: a number, one, quorum or all"
-                                + " (default: the bucket's r)")
+                                + " (default: the bucket's r; more if a listing needs it)")
         private @Nullable String r;
 
         /** How many replies were asked for, or null. */
         @Nullable String r() {
             return r;
+        }
+
+        /** The R of a command that must find all keys, or null for strong keys. */
+        @Nullable String orOverlapping(
+                ApiClient api, KeySpacePath space, String bucket, Timeout timeout) {
+            return r != null || space == KeySpacePath.STRONG
+                    ? r
+                    : api.overlappingR(bucket, timeout.headers());
         }
     }
 

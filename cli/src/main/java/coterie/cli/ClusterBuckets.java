@@ -19,9 +19,6 @@ import java.util.TreeSet;
 /** Finds the buckets of a cluster. Each member knows only the buckets of its own keys. */
 final class ClusterBuckets {
 
-    private static final int MAX_LOOKS = 10;
-    private static final Duration PAUSE = Duration.ofMillis(200);
-
     /** Longer than a member reuses its report for {@code /v1/buckets}. */
     private static final Duration REPORT_REUSE = Duration.ofMillis(5_100);
 
@@ -37,8 +34,8 @@ final class ClusterBuckets {
     /**
      * @param allowsMissing whether members may be down
      */
-    ClusterBuckets(ApiClient any, boolean allowsMissing) throws InterruptedException {
-        this.any = any;
+    ClusterBuckets(MemberClients clients, boolean allowsMissing) throws InterruptedException {
+        this.any = clients.any();
         SortedMap<String, String> members = any.members();
         for (ClusterDocument.Member member : any.status().members()) {
             if (!member.reachable() && members.remove(member.id()) != null) {
@@ -52,9 +49,7 @@ final class ClusterBuckets {
                             + "; start them, or use --allow-missing");
         }
         try {
-            for (String address : members.values()) {
-                askMember(address);
-            }
+            members.forEach((id, address) -> askMember(clients.connect(id, address)));
         } catch (ProblemException | UnreachableException e) {
             if (!askThroughGivenNode()) {
                 throw e;
@@ -71,20 +66,9 @@ final class ClusterBuckets {
         return ExportIndex.begin(any.cluster(), properties, parts.stream().toList());
     }
 
-    private void askMember(String address) throws InterruptedException {
-        // Members learn a cluster's own id one after the other, so ids may differ for a moment.
-        for (int look = 1; !any.at(address).cluster().equals(any.cluster()); look++) {
-            if (look == MAX_LOOKS) {
-                throw new ProblemException(
-                        "not-exported: from this machine, "
-                                + address
-                                + " belongs to another cluster");
-            }
-            Thread.sleep(PAUSE);
-        }
+    private void askMember(ApiClient member) {
         BackupSource.Buckets held =
-                any.at(address)
-                        .withTimeout(ApiClient.LONGEST_TIMEOUT)
+                member.withTimeout(ApiClient.LONGEST_TIMEOUT)
                         .get("/v1/node/buckets")
                         .as(BackupSource.Buckets.class);
         held.ordinary().forEach(name -> parts.add(new Part(name, false)));

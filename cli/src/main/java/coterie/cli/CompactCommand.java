@@ -2,6 +2,7 @@ package coterie.cli;
 
 import coterie.storage.CompactionStatus;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -44,13 +45,37 @@ final class CompactCommand implements Subcommand {
         if (!ids.isEmpty()) {
             members.keySet().retainAll(ids);
         }
+        MemberClients clients = client.members(any);
+        List<String> failed = new ArrayList<>();
         for (Map.Entry<String, String> member : members.entrySet()) {
-            compact(member.getKey(), any.at(member.getValue()));
+            String id = member.getKey();
+            try {
+                compact(id, clients.connect(id, member.getValue()));
+            } catch (ProblemException | UnreachableException e) {
+                if (e instanceof ProblemException problem && problem.isAccessDenied()) {
+                    throw e;
+                }
+                System.err.println(
+                        (e instanceof UnreachableException ? "unreachable: " : "")
+                                + e.getMessage());
+                failed.add(id);
+            }
+        }
+        if (!failed.isEmpty()) {
+            throw new ProblemException(
+                    "incomplete: these members were not compacted: " + String.join(", ", failed));
         }
         return 0;
     }
 
     private static void compact(String id, ApiClient node) throws InterruptedException {
+        // One that is already running may have copied values that were deleted since.
+        if (node.get(PATH).as(CompactionStatus.class).running()) {
+            System.err.println(id + ": waiting for an earlier compaction");
+            while (node.get(PATH).as(CompactionStatus.class).running()) {
+                Thread.sleep(POLL_INTERVAL);
+            }
+        }
         CompactionStatus status =
                 node.request("POST", PATH, Map.of(), new byte[0]).as(CompactionStatus.class);
         int announced = -1;

@@ -1,6 +1,8 @@
 package coterie.cli;
 
+import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 
@@ -10,6 +12,8 @@ import picocli.CommandLine.Mixin;
         footer = "coterie delete cities zurich",
         mixinStandardHelpOptions = true)
 final class DeleteCommand implements Subcommand {
+
+    private static final String CONTEXT = "Coterie-Context";
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -33,7 +37,51 @@ final class DeleteCommand implements Subcommand {
         KeySpacePath space = strong.space();
         condition.addTo(headers, space);
         fence.addTo(headers);
-        client.client().request("DELETE", place.path(space), headers, null).successful();
+        ApiClient api = client.client();
+        String context =
+                api.request("DELETE", place.path(api, space), headers, null).successful().context();
+        if (space == KeySpacePath.ORDINARY && !headers.containsKey(CONTEXT)) {
+            deleteMissedValues(api, headers, context);
+            warnOfStrongKey(api);
+        }
         return 0;
+    }
+
+    /** A delete without a context covers only the values that its coordinator has. */
+    private void deleteMissedValues(
+            ApiClient api, Map<String, String> headers, @Nullable String context) {
+        String path = place.path(KeySpacePath.ORDINARY);
+        Map<String, String> read = new HashMap<>(headers);
+        ClientOptions.Consistency.put(read, CONTEXT, context);
+        ApiClient.ApiResponse left;
+        try {
+            if (!headers.containsKey("Coterie-N") && !headers.containsKey("Coterie-Consistency")) {
+                read.put("Coterie-R", api.overlappingR(place.bucket(), headers));
+            }
+            left = api.request("GET", path, read, null).successfulOrAbsent();
+        } catch (ProblemException | UnreachableException e) {
+            System.err.println(
+                    "coterie: warning: values that the coordinator lacked may survive: "
+                            + e.getMessage());
+            return;
+        }
+        if (left.status() != 404) {
+            ClientOptions.Consistency.put(headers, CONTEXT, left.context());
+            api.request("DELETE", path, headers, null).successful();
+        }
+    }
+
+    private void warnOfStrongKey(ApiClient api) {
+        Map<String, String> brief = Map.of(ApiClient.TIMEOUT_HEADER, "2000");
+        try {
+            if (api.hasStrongKeys()
+                    && api.request("HEAD", place.path(KeySpacePath.STRONG), brief, null).status()
+                            == 200) {
+                System.err.println(
+                        "coterie: warning: a strong key of this name remains; add --strong");
+            }
+        } catch (ProblemException | UnreachableException _) {
+            // The requested delete is done.
+        }
     }
 }

@@ -42,6 +42,10 @@ abstract class DocumentCommand<T> implements Subcommand {
         return client.client();
     }
 
+    final MemberClients members() {
+        return client.members(client());
+    }
+
     /** Prints the document for people. */
     abstract void print(T document, StandardOutput console);
 }

@@ -1,11 +1,13 @@
 package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.replication.agreed.Grant;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
+import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -26,6 +28,8 @@ import picocli.CommandLine.Spec;
         footer = "coterie drop sessions --prefix test- --yes",
         mixinStandardHelpOptions = true)
 final class DropCommand implements Subcommand {
+
+    private static final String R = "Coterie-R";
 
     /** A page fails after so many attempts in a row that deleted nothing. */
     private static final int MAX_ATTEMPTS = 3;
@@ -55,6 +59,7 @@ final class DropCommand implements Subcommand {
     private String bucket = "";
 
     private long deleted;
+    private boolean mayLowerR;
 
     @Override
     public Integer call() throws IOException, InterruptedException {
@@ -64,14 +69,30 @@ final class DropCommand implements Subcommand {
                     command.commandLine(), "--prefix is empty; omit it to delete the whole bucket");
         }
         ApiClient api = client.client();
-        // The first request for strong keys would switch them on for the whole cluster.
-        boolean hasStrongKeys = api.document("/v1/node").at("/strong/inUse").asBoolean();
+        api.requireRole(prefix == null ? Grant.Role.ADMIN : Grant.Role.WRITE, List.of(bucket));
         confirm();
-        long ordinary = deleteKeys(api, KeySpacePath.ORDINARY, quorums.headers());
-        long strong = hasStrongKeys ? deleteKeys(api, KeySpacePath.STRONG, quorums.timeout()) : 0;
+        long hints = api.pendingHints();
+        Map<String, String> headers = quorums.headers();
+        // A single primary may hold a key, after a sloppy write or one with a low W.
+        mayLowerR = headers.putIfAbsent(R, "all") == null;
+        long ordinary = deleteKeys(api, KeySpacePath.ORDINARY, headers);
+        mayLowerR = false;
+        long strong =
+                api.hasStrongKeys() ? deleteKeys(api, KeySpacePath.STRONG, quorums.timeout()) : 0;
         System.out.println("deleted keys: " + ordinary + " ordinary, " + strong + " strong");
+        if (hints > 0) {
+            System.err.println(
+                    "coterie: warning: pending hints, whose writes survive unless a primary had them: "
+                            + hints);
+        }
         if (prefix == null) {
             deleteProperties(api);
+        }
+        if (deleted == 0 && new DynamoClient(api).isKnownTable(bucket)) {
+            throw new ProblemException(
+                    "not-dropped: '"
+                            + bucket
+                            + "' is a DynamoDB table; use DeleteTable of that API");
         }
         return 0;
     }
@@ -120,6 +141,15 @@ final class DropCommand implements Subcommand {
             throws InterruptedException {
         for (int failures = 0; true; Thread.sleep(PAUSE)) {
             ApiClient.ApiResponse response = api.slowRequest("DELETE", target, headers);
+            if (mayLowerR && response.isProblem("quorum-not-met")) {
+                mayLowerR = false;
+                headers.remove(R);
+                deleted += deletedBefore(response);
+                System.err.println(
+                        "coterie: warning: a replica is unavailable, so keys that fewer than the"
+                                + " bucket's w primaries stored may survive");
+                response = api.slowRequest("DELETE", target, headers);
+            }
             if (response.status() == 405) {
                 throw ProblemException.of(response)
                         .with("; drop needs a node of version 0.3.0 or later");
@@ -142,7 +172,11 @@ final class DropCommand implements Subcommand {
                         .with(
                                 "\nDeleted keys: "
                                         + deleted
-                                        + ". Run the command again to continue.");
+                                        + ". Run the command again to continue."
+                                        + (target.startsWith(KeySpacePath.ORDINARY.path(bucket))
+                                                        && response.isProblem("quorum-not-met")
+                                                ? " A lower --r or --w may succeed, but can miss keys."
+                                                : ""));
             }
         }
     }

@@ -31,6 +31,15 @@ record DynamoClient(ApiClient api) {
         return JsonNodeFactory.instance.objectNode();
     }
 
+    /** Explains an empty bucket. False also if the node cannot list tables. */
+    boolean isKnownTable(String name) {
+        try {
+            return api.hasStrongKeys() && tableNames().contains(name);
+        } catch (ProblemException | UnreachableException _) {
+            return false;
+        }
+    }
+
     List<String> tableNames() {
         List<String> names = new ArrayList<>();
         ObjectNode request = object();

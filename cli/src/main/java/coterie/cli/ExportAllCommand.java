@@ -1,6 +1,5 @@
 package coterie.cli;
 
-import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.document.TokensDocument;
 import coterie.server.BackupFile;
 import coterie.server.BackupReader;
@@ -85,6 +84,13 @@ final class ExportAllCommand implements Subcommand {
     /** The unfinished export of this source in the directory, or null if there is none. */
     private @Nullable ExportIndex unfinished(String source) throws IOException {
         ExportIndex export = ExportIndex.in(Files.createDirectories(directory));
+        if (export == null && ExportIndex.hasParts(directory)) {
+            throw new ProblemException(
+                    "not-exported: "
+                            + directory
+                            + " contains exported buckets without their export.json, which would be"
+                            + " overwritten; choose another directory");
+        }
         if (export != null && (export.isFinished() || !export.cluster().equals(source))) {
             throw new ProblemException(
                     "not-exported: "
@@ -125,7 +131,7 @@ final class ExportAllCommand implements Subcommand {
         ExportIndex begun = unfinished(api.cluster());
         // This also requires the admin role, without which /v1/buckets would hide buckets.
         int tokens = api.get("/v1/tokens").as(TokensDocument.class).tokens().size();
-        ClusterBuckets buckets = new ClusterBuckets(api, allowsMissing);
+        ClusterBuckets buckets = new ClusterBuckets(client.members(api), allowsMissing);
         reportHints(api);
         if (begun == null) {
             omissions.clear();
@@ -147,7 +153,7 @@ final class ExportAllCommand implements Subcommand {
     private static void noteTables(ApiClient api, Omissions omissions) {
         try {
             // Tables are strong keys, and an export must not be the request that activates those.
-            if (api.document("/v1/node").at("/strong/inUse").asBoolean()) {
+            if (api.hasStrongKeys()) {
                 new DynamoClient(api)
                         .tableNames()
                         .forEach(name -> omissions.add(Omissions.Kind.TABLE, name));
@@ -162,15 +168,7 @@ final class ExportAllCommand implements Subcommand {
     }
 
     private static void reportHints(ApiClient api) {
-        ApiClient.ApiResponse safety = api.get("/v1/cluster/safety");
-        long hints = 0;
-        if (safety.status() == 200) {
-            for (JsonNode node : KeyPages.parse(safety.body()).path("nodes")) {
-                for (JsonNode target : node.path("hints")) {
-                    hints += target.path("hints").asLong();
-                }
-            }
-        }
+        long hints = api.pendingHints();
         if (hints > 0) {
             System.err.println(
                     "coterie: warning: pending hints, whose writes are missing unless a primary has them: "

@@ -54,13 +54,18 @@ final class ExportCommand implements Subcommand {
                     api,
                     space,
                     pages,
-                    replies.r(),
+                    replies.orOverlapping(api, space, pages.bucket(), timeout),
                     timeout.headers(),
                     new Output(
                             console::write,
                             null,
                             keys -> listed.addAndGet(keys.size()),
                             _ -> deleted.incrementAndGet()));
+        } catch (ProblemException e) {
+            throw space == KeySpacePath.ORDINARY && e.hasCode("quorum-not-met")
+                    ? e.with(
+                            "\nThe export is incomplete. A lower --r may succeed, but can miss keys.")
+                    : e;
         }
         if (deleted.get() > 0) {
             System.err.println(
@@ -71,6 +76,12 @@ final class ExportCommand implements Subcommand {
         if (space == KeySpacePath.ORDINARY || isEmpty) {
             reportOtherKeys(api, space, isEmpty);
         }
+        if (isEmpty && new DynamoClient(api).isKnownTable(pages.bucket())) {
+            throw new ProblemException(
+                    "not-exported: '"
+                            + pages.bucket()
+                            + "' is a DynamoDB table; use 'backup', or Scan of that API");
+        }
         return 0;
     }
 
@@ -80,8 +91,7 @@ final class ExportCommand implements Subcommand {
         String kind = isStrong ? "strong" : "ordinary";
         AtomicLong count = new AtomicLong();
         try {
-            // The first request for strong keys would switch them on for the whole cluster.
-            if (!isStrong || api.document("/v1/node").at("/strong/inUse").asBoolean()) {
+            if (!isStrong || api.hasStrongKeys()) {
                 pages.forEach(
                         api,
                         isStrong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY,
@@ -137,8 +147,7 @@ final class ExportCommand implements Subcommand {
             reads.put("Accept", ApiClient.OBJECT_DOCUMENT);
             ClientOptions.Consistency.put(reads, "Coterie-R", r);
             // Keys are listed as completely as values are read.
-            lists.put(
-                    "Coterie-R", r != null ? r : api.properties(pages.bucket()).path("r").asText());
+            ClientOptions.Consistency.put(lists, "Coterie-R", r);
         }
         try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
             Export export =

@@ -57,6 +57,14 @@ record ExportIndex(
         }
     }
 
+    /** Whether the directory has files that are named like those of parts. */
+    static boolean hasParts(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.anyMatch(
+                    file -> String.valueOf(file.getFileName()).matches("[1-9][0-9]*-.+\\.jsonl"));
+        }
+    }
+
     static ExportIndex read(byte[] json, Path index) {
         try {
             ExportIndex export = READER.readValue(json);

@@ -97,6 +97,7 @@ final class ImportCommand implements Subcommand {
 
     private final AtomicLong stored = new AtomicLong();
     private final AtomicLong unchanged = new AtomicLong();
+    private final AtomicLong expired = new AtomicLong();
     private final AtomicLong rejected = new AtomicLong();
     private final AtomicLong progress = new AtomicLong();
     private final AtomicReference<@Nullable Failed> failure = new AtomicReference<>();
@@ -111,6 +112,12 @@ final class ImportCommand implements Subcommand {
         static @Nullable Failed first(@Nullable Failed one, @Nullable Failed other) {
             return one == null || (other != null && other.place < one.place) ? other : one;
         }
+    }
+
+    ImportCommand() {}
+
+    ImportCommand(boolean mayContinue) {
+        this.mayContinue = mayContinue;
     }
 
     @Override
@@ -167,7 +174,11 @@ final class ImportCommand implements Subcommand {
                         consistency.headers(replies),
                         consistency.headers(acknowledgements));
         try (InputStream in = open()) {
-            return importFrom(in, target);
+            int status = importFrom(in, target);
+            if (status == 0 && progress.get() == 0) {
+                System.err.println("coterie: warning: the input has no records");
+            }
+            return status;
         }
     }
 
@@ -240,7 +251,7 @@ final class ImportCommand implements Subcommand {
     }
 
     private void rejected(long place, ProblemException problem, String besides) {
-        if (mayContinue && problem.isRejection()) {
+        if (mayContinue && problem.isRejection() && !problem.isAccessDenied()) {
             rejected.incrementAndGet();
             System.err.println("refused " + problem.getMessage() + besides);
         } else {
@@ -274,7 +285,7 @@ final class ImportCommand implements Subcommand {
         for (LineWriters.Pending pending : left) {
             try {
                 if (isWanted(pending.place())) {
-                    tally.done(pending.line().store(target, written));
+                    tally.done(pending, pending.line().store(target, written));
                 }
             } catch (RuntimeException e) {
                 tally.failed(pending, e);
@@ -286,8 +297,9 @@ final class ImportCommand implements Subcommand {
     private final class Tally implements BatchImport.Progress {
 
         @Override
-        public void done(boolean wasWritten) {
-            (wasWritten ? stored : unchanged).incrementAndGet();
+        public void done(LineWriters.Pending pending, boolean wasWritten) {
+            (pending.line().hasExpired() ? expired : wasWritten ? stored : unchanged)
+                    .incrementAndGet();
             long done = progress.incrementAndGet();
             if (done % PROGRESS_LINES == 0) {
                 System.err.println("imported " + done + " so far");
@@ -323,6 +335,7 @@ final class ImportCommand implements Subcommand {
                 + " stored, "
                 + unchanged.get()
                 + " unchanged"
+                + (expired.get() == 0 ? "" : ", " + expired.get() + " expired")
                 + (rejected.get() == 0 ? "" : ", " + rejected.get() + " refused");
     }
 

@@ -1,5 +1,6 @@
 package coterie.cli;
 
+import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.edge.PercentEncoding;
 import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
@@ -10,6 +11,9 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,18 +25,32 @@ import org.jspecify.annotations.Nullable;
 @SuppressWarnings("ArrayRecordComponent") // compared by nobody
 record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
 
+    private static final int MAX_MERGE_ATTEMPTS = 12;
+    private static final long FIRST_MERGE_PAUSE_NANOS = 5_000_000;
+
     /**
      * The bucket into which lines are imported.
      *
      * @param readHeaders the headers of each read
      * @param writeHeaders the headers of each write
+     * @param properties the bucket's properties, once a line has needed them
      */
     record Target(
             ApiClient client,
             KeySpacePath space,
             String bucket,
             Map<String, String> readHeaders,
-            Map<String, String> writeHeaders) {
+            Map<String, String> writeHeaders,
+            AtomicReference<@Nullable JsonNode> properties) {
+
+        Target(
+                ApiClient client,
+                KeySpacePath space,
+                String bucket,
+                Map<String, String> readHeaders,
+                Map<String, String> writeHeaders) {
+            this(client, space, bucket, readHeaders, writeHeaders, new AtomicReference<>());
+        }
 
         /**
          * What a key holds.
@@ -52,7 +70,20 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         }
 
         boolean lastWriteWins() {
-            return client.properties(bucket).path("conflict").asText().equals("last-write-wins");
+            return property("conflict").equals("last-write-wins");
+        }
+
+        boolean hasTtl() {
+            return !property("ttl").isEmpty();
+        }
+
+        private String property(String name) {
+            JsonNode known = properties.get();
+            if (known == null) {
+                known = client.properties(bucket);
+                properties.set(known);
+            }
+            return known.path(name).asText();
         }
 
         /**
@@ -121,7 +152,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         }
         ApiClient.ApiResponse held = target.read(path, written.get(path));
         List<ObjectLine.Restored> fitting = fittingFor(target);
-        if (isIn(held.status(), held.body(), fitting)) {
+        if (isIn(target, held.status(), held.body(), fitting)) {
             return false;
         }
         String covered = held.context();
@@ -138,6 +169,9 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         }
         if (present.isEmpty() || hasMap() == holdsMap) {
             replace(target, path, present, fitting, covered, written);
+            if (!hasMap()) {
+                mergeDuplicates(target, written);
+            }
             return true;
         }
         // A key changes its type only through a delete, which a rejected line must not leave
@@ -150,6 +184,37 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             throw rejected;
         }
         return true;
+    }
+
+    /**
+     * Overlapping imports write equal siblings. Both may notice that, so the pauses are random. A
+     * key with any other value is left alone.
+     */
+    void mergeDuplicates(Target target, Map<String, String> written) {
+        String path = target.space().path(target.bucket(), key);
+        for (int attempt = 0; attempt < MAX_MERGE_ATTEMPTS; attempt++) {
+            if (!hasDuplicates(target.read(path, null))) {
+                return;
+            }
+            LockSupport.parkNanos(
+                    ThreadLocalRandom.current().nextLong(FIRST_MERGE_PAUSE_NANOS << attempt));
+            ApiClient.ApiResponse held = target.read(path, null);
+            if (!hasDuplicates(held)) {
+                return;
+            }
+            replace(target, path, List.of(), wanted, held.context(), written);
+        }
+        throw new ProblemException(
+                "conflict: another client keeps writing the same value to the key");
+    }
+
+    private boolean hasDuplicates(ApiClient.ApiResponse held) {
+        List<ObjectLine.Restored> present =
+                held.status() == 404 ? List.of() : valuesOf(held.body());
+        return present.size() > wanted.size()
+                && present.stream()
+                        .allMatch(one ->
+                                wanted.stream().anyMatch(value -> one.sameAs(value, () -> false)));
     }
 
     private static void replace(
@@ -179,6 +244,12 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         }
     }
 
+    /** Whether its values have expired by this machine's clock, so that it leaves none. */
+    boolean hasExpired() {
+        return wanted.stream().anyMatch(ObjectLine.Restored::hasExpired)
+                && wanted.stream().allMatch(value -> value.bytes() == null || value.hasExpired());
+    }
+
     boolean hasMap() {
         return wanted.stream().anyMatch(MapImport::isMap);
     }
@@ -194,7 +265,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
                 target.client()
                         .request("GET", path, target.readHeaders(), null)
                         .successfulOrAbsent();
-        if (StrongLine.value(held).sameAs(value)) {
+        if (StrongLine.value(held).sameAs(value, target::hasTtl)) {
             return false;
         }
         target.write(path, value, null);
@@ -225,7 +296,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
     }
 
     /** Whether a read with this status and object document has found exactly these values. */
-    static boolean isIn(int status, byte[] held, List<ObjectLine.Restored> wanted) {
+    static boolean isIn(Target target, int status, byte[] held, List<ObjectLine.Restored> wanted) {
         if (status == 404) {
             return wanted.stream().allMatch(value -> value.bytes() == null);
         }
@@ -235,7 +306,7 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
         }
         for (ObjectLine.Restored value : wanted) {
             int at = 0;
-            while (at < left.size() && !left.get(at).sameAs(value)) {
+            while (at < left.size() && !left.get(at).sameAs(value, target::hasTtl)) {
                 at++;
             }
             if (at == left.size()) {
@@ -298,6 +369,9 @@ record ImportedLine(long number, byte[] key, List<ObjectLine.Restored> wanted) {
             String key = document.key();
             if (key == null) {
                 throw bad("has no key", null);
+            }
+            if (document.siblings().isEmpty()) {
+                throw bad("has an empty list of siblings", null);
             }
             bytesOf(key);
             try {

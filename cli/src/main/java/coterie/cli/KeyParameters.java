@@ -33,6 +33,12 @@ final class KeyParameters {
         return space.path(bucket, key());
     }
 
+    /** The same, after checking that no proxy turns it into the path of another key. */
+    String path(ApiClient api, KeySpacePath space) {
+        api.requireIntactPath(bucket, key());
+        return path(space);
+    }
+
     /** The key's bytes. */
     byte[] key() {
         try {

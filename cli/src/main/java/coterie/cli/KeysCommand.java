@@ -3,7 +3,10 @@ package coterie.cli;
 import coterie.http.edge.PercentEncoding;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Model.CommandSpec;
@@ -26,6 +29,8 @@ final class KeysCommand implements Subcommand {
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
+    @Mixin private final ClientOptions.Replies replies = new ClientOptions.Replies();
+
     @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
 
     @Mixin private final StrongOptions strong = new StrongOptions();
@@ -44,32 +49,87 @@ final class KeysCommand implements Subcommand {
     @Option(names = "--reverse", description = "with --values: print the highest key first")
     private boolean reverse;
 
+    private @Nullable String lastKey;
+
     @Override
     public Integer call() throws IOException {
-        if (withValues) {
-            printRange();
-            return 0;
-        }
-        if (reverse) {
+        if (reverse && !withValues) {
             throw new ParameterException(command.commandLine(), "--reverse requires --values");
         }
-        try (StandardOutput console = new StandardOutput()) {
-            pages.forEach(
-                    client.client(),
-                    strong.space(),
-                    timeout.headers(),
-                    keys -> keys.forEach(key -> console.line(onOneLine(key))));
+        ApiClient api = client.client();
+        Map<String, String> headers = new HashMap<>(timeout.headers());
+        ClientOptions.Consistency.put(
+                headers,
+                "Coterie-R",
+                withValues
+                        ? replies.r()
+                        : replies.orOverlapping(api, strong.space(), pages.bucket(), timeout));
+        if (withValues) {
+            printRange(api, headers);
+            return 0;
+        }
+        try {
+            printKeys(api, headers);
+        } catch (ProblemException e) {
+            if (!e.hasCode("quorum-not-met")
+                    || replies.r() != null
+                    || !headers.containsKey("Coterie-R")) {
+                throw e;
+            }
+            System.err.println("coterie: warning: keys may be missing: " + e.getMessage());
+            printKeys(api, timeout.headers());
+        }
+        if (lastKey == null) {
+            explainEmptyList(api);
         }
         return 0;
     }
 
-    private void printRange() throws IOException {
-        ApiClient api = client.client();
+    private void printKeys(ApiClient api, Map<String, String> headers) {
+        try (StandardOutput console = new StandardOutput()) {
+            pages.forEach(
+                    api,
+                    strong.space(),
+                    headers,
+                    lastKey,
+                    keys -> {
+                        for (String key : keys) {
+                            console.line(onOneLine(key));
+                            lastKey = key;
+                        }
+                    });
+        }
+    }
+
+    private void explainEmptyList(ApiClient api) {
+        boolean isStrong = strong.space() == KeySpacePath.STRONG;
+        if (hasKeys(api, isStrong ? KeySpacePath.ORDINARY : KeySpacePath.STRONG)) {
+            System.err.println(
+                    "coterie: warning: there are only "
+                            + (isStrong ? "ordinary keys; omit" : "strong keys; add")
+                            + " --strong");
+        } else if (new DynamoClient(api).isKnownTable(pages.bucket())) {
+            System.err.println(
+                    "coterie: warning: '"
+                            + pages.bucket()
+                            + "' is a DynamoDB table; use Scan of that API");
+        }
+    }
+
+    private boolean hasKeys(ApiClient api, KeySpacePath space) {
+        try {
+            return (space == KeySpacePath.ORDINARY || api.hasStrongKeys())
+                    && !api.document(pages.target(space)).path("keys").isEmpty();
+        } catch (ProblemException | UnreachableException _) {
+            return false; // The requested listing is complete.
+        }
+    }
+
+    private void printRange(ApiClient api, Map<String, String> headers) throws IOException {
         String first = pages.target(strong.space()) + "&values=true&reverse=" + reverse;
         try (StandardOutput console = new StandardOutput()) {
             for (String target = first; target != null; ) {
-                byte[] page =
-                        api.request("GET", target, timeout.headers(), null).successful().body();
+                byte[] page = api.request("GET", target, headers, null).successful().body();
                 String next = KeyPages.printEntries(page, console);
                 target =
                         next == null

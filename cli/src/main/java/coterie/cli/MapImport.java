@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.util.RawValue;
 import coterie.http.edge.Json;
 import coterie.http.keys.EmbeddedValue;
 import coterie.http.keys.MapDocument;
+import coterie.replication.register.RequestId;
 import java.io.IOException;
 import java.math.BigInteger;
 import java.util.LinkedHashMap;
@@ -32,6 +33,8 @@ final class MapImport {
                     "flags",
                     "enable");
 
+    private static final String REQUEST_ID = "Coterie-Request-Id";
+
     /** A counter beyond 64 bits takes several increments. */
     private static final int MAX_COUNTER_BITS = 74;
 
@@ -39,17 +42,22 @@ final class MapImport {
     private final Map<String, BigInteger> counters = new LinkedHashMap<>();
     private final Set<String> fields = new LinkedHashSet<>();
 
+    private final byte[] json;
+
+    /** Maps do not expire, so an expiring value of their content type is a plain copy of one. */
     static boolean isMap(ObjectLine.Restored value) {
-        return value.contentType().equals(MapDocument.CONTENT_TYPE);
+        return value.contentType().equals(MapDocument.CONTENT_TYPE) && !value.expires();
     }
 
     /**
      * @throws ProblemException if the value is not a valid map
      */
     MapImport(ObjectLine.Restored map) {
-        byte[] json = Objects.requireNonNullElse(map.bytes(), new byte[0]);
+        json = Objects.requireNonNullElse(map.bytes(), new byte[0]);
         try (JsonParser parser = ObjectLine.FACTORY.createParser(json)) {
-            parser.nextToken();
+            if (parser.nextToken() != JsonToken.START_OBJECT) {
+                throw new IOException("it is not a JSON object");
+            }
             while (parser.nextToken() == JsonToken.FIELD_NAME) {
                 String member = parser.currentName();
                 if (!MEMBERS.containsKey(member)) {
@@ -69,7 +77,9 @@ final class MapImport {
 
     private void readFields(String member, byte[] group) throws IOException {
         try (JsonParser parser = ObjectLine.FACTORY.createParser(group)) {
-            parser.nextToken();
+            if (parser.nextToken() != JsonToken.START_OBJECT && member.equals("counters")) {
+                throw new IOException("its counters are not a JSON object");
+            }
             for (JsonToken token = parser.nextToken();
                     token == JsonToken.FIELD_NAME || token == JsonToken.VALUE_STRING;
                     token = parser.nextToken()) {
@@ -107,14 +117,47 @@ final class MapImport {
             String path,
             List<ObjectLine.Restored> held,
             @Nullable String context) {
-        update.put("clear", held.isEmpty() ? Set.of() : new MapImport(held.getFirst()).fields);
-        do {
+        // Another import may have created the counters since the read.
+        Set<String> cleared = new LinkedHashSet<>(counters.keySet());
+        held.forEach(map -> cleared.addAll(new MapImport(map).fields));
+        update.put("clear", cleared);
+        for (int step = 0; step == 0 || !counters.isEmpty(); step++) {
             update.put("increment", takeAmounts());
             Map<String, String> headers = new LinkedHashMap<>(target.writeHeaders());
             ClientOptions.Consistency.put(headers, "Coterie-Context", context);
-            target.client().request("POST", path, headers, Json.bytes(update)).successful();
+            headers.put(REQUEST_ID, requestId(step, step == 0 && !held.isEmpty() ? context : null));
+            send(target.client(), path, headers);
             update.clear();
-        } while (!counters.isEmpty());
+        }
+    }
+
+    /**
+     * Imports that replace the same state with the same map share an id, so their increments count
+     * once. It is short, because each counter stores it.
+     *
+     * @param replaced the context of the map that this step clears, or null
+     */
+    private String requestId(int step, @Nullable String replaced) {
+        return Long.toUnsignedString(
+                RequestId.hash(step + " " + replaced, json).getLong(), Character.MAX_RADIX);
+    }
+
+    private void send(ApiClient api, String path, Map<String, String> headers) {
+        byte[] body = Json.bytes(update);
+        String target = path;
+        ApiClient.ApiResponse response = api.request("POST", target, headers, body);
+        if (response.isProblem("conflict")) {
+            // The bucket got a ttl or last-write-wins after the map. Version 0.3.0 rejects force.
+            target += "?force=true";
+            ApiClient.ApiResponse forced = api.request("POST", target, headers, body);
+            response = forced.status() == 400 ? response : forced;
+        }
+        if (response.isProblem("too-many-siblings")) {
+            // A nearly full map has no room for the ids.
+            headers.remove(REQUEST_ID);
+            response = api.request("POST", target, headers, body);
+        }
+        response.successful();
     }
 
     private Map<String, Long> takeAmounts() {

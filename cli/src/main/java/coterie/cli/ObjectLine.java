@@ -11,10 +11,14 @@ import coterie.http.keys.ObjectDocument;
 import java.io.ByteArrayOutputStream;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
+import java.time.Instant;
+import java.time.OffsetDateTime;
+import java.time.format.DateTimeParseException;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.List;
+import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -60,13 +64,27 @@ final class ObjectLine {
             return !expiry.isEmpty() && !expiry.equals(NEVER);
         }
 
-        boolean sameAs(Restored other) {
+        boolean hasExpired() {
+            try {
+                return expires()
+                        && OffsetDateTime.parse(expiry).toInstant().isBefore(Instant.now());
+            } catch (DateTimeParseException _) {
+                return false; // The node validates it.
+            }
+        }
+
+        /**
+         * Whether writing the other value would leave this stored one as it is.
+         *
+         * @param hasTtl whether the bucket has a default time to live, which each write renews
+         */
+        boolean sameAs(Restored other, BooleanSupplier hasTtl) {
             return Arrays.equals(bytes, other.bytes)
                     && (bytes == null
                             || (contentType.equals(other.contentType)
-                                    && (expiry.isEmpty()
-                                            || other.expiry.isEmpty()
-                                            || expiry.equals(other.expiry))));
+                                    && (other.expiry.isEmpty()
+                                            ? !expires() && !hasTtl.getAsBoolean()
+                                            : expiry.equals(other.expiry))));
         }
     }
 
@@ -183,6 +201,9 @@ final class ObjectLine {
         List<Restored> siblings = new ArrayList<>();
         while (parser.nextToken() == JsonToken.START_OBJECT) {
             siblings.add(sibling(parser, document, exact));
+        }
+        if (parser.currentToken() != JsonToken.END_ARRAY) {
+            throw new IOException("has a sibling that is not a JSON object");
         }
         return siblings;
     }

@@ -43,6 +43,14 @@ final class ProblemException extends RuntimeException {
         return status < 500 && status != OVERLOADED;
     }
 
+    boolean hasCode(String code) {
+        return String.valueOf(getMessage()).startsWith(code + ":");
+    }
+
+    boolean isAccessDenied() {
+        return status == 401 || status == 403;
+    }
+
     boolean isClientError() {
         return status < 500;
     }

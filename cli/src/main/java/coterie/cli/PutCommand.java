@@ -77,8 +77,8 @@ final class PutCommand implements Subcommand {
         condition.addTo(headers, space);
         fence.addTo(headers);
         expiry.addTo(headers);
-        expiry.check(
-                client.client().request("PUT", place.path(space), headers, bytes()).successful());
+        ApiClient api = client.client();
+        expiry.check(api.request("PUT", place.path(api, space), headers, bytes()).successful());
         return 0;
     }
 

@@ -108,9 +108,11 @@ final class RestoreCommand implements Subcommand {
         if (members.isEmpty()) {
             throw new IOException(node + " is the only member: give --whole-cluster");
         }
+        MemberClients clients = client.members(any);
         Map<String, BackupSource.Horizon> horizons = new TreeMap<>();
         for (Map.Entry<String, String> member : members.entrySet()) {
-            ApiClient.ApiResponse horizon = any.at(member.getValue()).get("/v1/node/horizon");
+            ApiClient.ApiResponse horizon =
+                    clients.connect(member.getKey(), member.getValue()).get("/v1/node/horizon");
             horizons.put(member.getKey(), horizon.as(BackupSource.Horizon.class));
         }
         for (ClusterDocument.Member member : any.status().members()) {

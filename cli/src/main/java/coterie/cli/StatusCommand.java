@@ -54,10 +54,11 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
         warnOfFewPartitions(cluster);
         change(cluster).forEach(console::line);
         console.line("");
-        Map<String, NodeDocument> reports = reports(cluster);
+        Map<String, ApiClient> nodes = connect(cluster);
+        Map<String, NodeDocument> reports = reports(nodes);
         long reportedNanos = System.nanoTime();
         backlog(cluster, reports).lines().forEach(console::line);
-        forecast(cluster, reports, reportedNanos).forEach(console::line);
+        forecast(cluster, nodes, reports, reportedNanos).forEach(console::line);
         console.line("");
         new TextTable<>(List.copyOf(reports.values()))
                 .column("STORAGE", NodeDocument::id)
@@ -86,13 +87,16 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
 
     /** Asks a second time only if there is something to repair. */
     private List<String> forecast(
-            ClusterDocument cluster, Map<String, NodeDocument> reports, long reportedNanos) {
+            ClusterDocument cluster,
+            Map<String, ApiClient> nodes,
+            Map<String, NodeDocument> reports,
+            long reportedNanos) {
         List<RepairForecast.Backlog> earlier = RepairForecast.backlogs(cluster, reports);
         if (earlier.isEmpty()) {
             return List.of();
         }
         LockSupport.parkNanos(FORECAST_INTERVAL.toNanos());
-        List<RepairForecast.Backlog> later = RepairForecast.backlogs(cluster, reports(cluster));
+        List<RepairForecast.Backlog> later = RepairForecast.backlogs(cluster, reports(nodes));
         return RepairForecast.lines(
                 earlier, later, Duration.ofNanos(System.nanoTime() - reportedNanos));
     }
@@ -156,21 +160,31 @@ final class StatusCommand extends DocumentCommand<ClusterDocument> {
         return backlog;
     }
 
-    /** The reports of the members that respond. */
-    private Map<String, NodeDocument> reports(ClusterDocument cluster) {
-        ApiClient any = client();
-        Map<String, NodeDocument> reports = new LinkedHashMap<>();
+    private Map<String, ApiClient> connect(ClusterDocument cluster) {
+        MemberClients clients = members();
+        Map<String, ApiClient> nodes = new LinkedHashMap<>();
         for (Member member : cluster.members()) {
-            String address = member.http();
             try {
-                if (member.reachable() && address != null) {
-                    reports.put(
-                            member.id(), any.at(address).get("/v1/node").as(NodeDocument.class));
+                if (member.reachable() && member.http() != null) {
+                    nodes.put(member.id(), clients.connect(member.id(), member.http()));
                 }
+            } catch (ProblemException e) {
+                System.err.println("coterie: warning: " + e.getMessage());
+            }
+        }
+        return nodes;
+    }
+
+    /** The reports of the members that respond. */
+    private static Map<String, NodeDocument> reports(Map<String, ApiClient> nodes) {
+        Map<String, NodeDocument> reports = new LinkedHashMap<>();
+        nodes.forEach((id, node) -> {
+            try {
+                reports.put(id, node.get("/v1/node").as(NodeDocument.class));
             } catch (UnreachableException | ProblemException _) {
                 // It is shown as silent.
             }
-        }
+        });
         return reports;
     }
 }

@@ -134,7 +134,15 @@ final class TokenCommand {
             // If the new token could not be written, the previous one must stay.
             StandardOutput.check();
             if (!keepsPrevious) {
-                revoke(api, path(name) + "/previous");
+                try {
+                    revoke(api, path(name) + "/previous");
+                } catch (ProblemException | UnreachableException e) {
+                    System.err.println(
+                            "coterie: the previous tokens may still be valid; run 'token revoke "
+                                    + name
+                                    + " --previous'");
+                    throw e;
+                }
             }
             return 0;
         }

@@ -8,6 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.SortedMap;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
@@ -43,14 +44,18 @@ final class TopCommand implements Subcommand {
             description = "exit after this many updates (default: never)")
     private long count = Long.MAX_VALUE;
 
+    private final Map<String, ApiClient> nodes = new ConcurrentHashMap<>();
+    private final Map<String, String> obstacles = new ConcurrentSkipListMap<>();
+
     @Override
     public Integer call() throws InterruptedException {
         ApiClient any = new ApiClient(client.builder().timeout(TIMEOUT).build());
         SortedMap<String, String> members = any.members();
-        Map<String, Scrape> before = scrape(any, members);
+        MemberClients clients = client.members(any);
+        Map<String, Scrape> before = scrape(clients, members);
         for (long shown = 0; shown < count; shown++) {
             Thread.sleep(interval);
-            Map<String, Scrape> now = scrape(any, members);
+            Map<String, Scrape> now = scrape(clients, members);
             List<Row> rows = new ArrayList<>();
             for (String id : members.keySet()) {
                 rows.add(Row.of(id, before.get(id), now.get(id)));
@@ -58,31 +63,37 @@ final class TopCommand implements Subcommand {
             System.out.print(
                     ChangeWatch.isTerminal() ? "\u001b[H\u001b[2J" : shown > 0 ? "\n" : "");
             lines(rows).forEach(System.out::println);
+            obstacles.values().forEach(text -> System.err.println("coterie: warning: " + text));
             StandardOutput.check();
             before = now;
         }
         return 0;
     }
 
-    private static Map<String, Scrape> scrape(ApiClient any, Map<String, String> members) {
+    private Map<String, Scrape> scrape(MemberClients clients, Map<String, String> members) {
         Map<String, Scrape> scrapes = new ConcurrentHashMap<>();
         try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
             // A member that fails has no scrape, and its row says so.
             members.forEach((id, address) -> {
-                var _ =
-                        threads.submit(() ->
-                                scrapes.put(
-                                        id,
-                                        Scrape.of(
-                                                new String(
-                                                        any.at(address)
-                                                                .get("/metrics")
-                                                                .successful()
-                                                                .body(),
-                                                        UTF_8))));
+                var _ = threads.submit(() -> scrapes.put(id, scrape(clients, id, address)));
             });
         }
         return scrapes;
+    }
+
+    private Scrape scrape(MemberClients clients, String id, String address) {
+        ApiClient node = nodes.get(id);
+        if (node == null) {
+            try {
+                node = clients.connect(id, address).withTimeout(TIMEOUT);
+            } catch (ProblemException e) {
+                obstacles.put(id, String.valueOf(e.getMessage()));
+                throw e;
+            }
+            nodes.put(id, node);
+            obstacles.remove(id);
+        }
+        return Scrape.of(new String(node.get("/metrics").successful().body(), UTF_8));
     }
 
     static List<String> lines(List<Row> rows) {

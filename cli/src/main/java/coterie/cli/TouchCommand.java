@@ -40,7 +40,8 @@ final class TouchCommand implements Subcommand {
         condition.addTo(headers, space);
         fence.addTo(headers);
         expiry.addTo(headers);
-        client.client().request("PATCH", place.path(space), headers, null).successful();
+        ApiClient api = client.client();
+        api.request("PATCH", place.path(api, space), headers, null).successful();
         return 0;
     }
 }

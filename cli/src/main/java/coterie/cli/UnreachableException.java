@@ -14,7 +14,16 @@ final class UnreachableException extends RuntimeException {
     UnreachableException(CoterieException cause) {
         this(
                 cause.detail()
+                        + advice(cause.detail())
                         + (cause.mayHaveApplied() ? "; the request may still take effect" : ""),
                 cause);
+    }
+
+    /** The client library does not know the commands' options. */
+    private static String advice(String detail) {
+        if (detail.contains("not issued by a trusted CA")) {
+            return "; give the CA's certificate with --ca or COTERIE_CA";
+        }
+        return detail.contains("a client certificate") ? " (--cert and --cert-key)" : "";
     }
 }

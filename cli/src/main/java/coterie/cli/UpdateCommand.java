@@ -75,6 +75,12 @@ final class UpdateCommand implements Subcommand {
                     "a unique id, with which increments count once if you repeat the command within 10 minutes")
     private @Nullable String requestId;
 
+    @Option(
+            names = "--force",
+            description =
+                    "proceed in a bucket with a ttl or last-write-wins, which do not apply to maps")
+    private boolean force;
+
     @Mixin private final KeyParameters place = new KeyParameters();
 
     @Override
@@ -110,10 +116,10 @@ final class UpdateCommand implements Subcommand {
         Map<String, String> headers = consistency.headers(acknowledgements);
         headers.put("Content-Type", Json.CONTENT_TYPE);
         ClientOptions.Consistency.put(headers, "Coterie-Request-Id", requestId);
-        client.client()
-                .request(
+        ApiClient api = client.client();
+        api.request(
                         "POST",
-                        place.path(KeySpacePath.ORDINARY),
+                        place.path(api, KeySpacePath.ORDINARY) + (force ? "?force=true" : ""),
                         headers,
                         update.toString().getBytes(UTF_8))
                 .successful();

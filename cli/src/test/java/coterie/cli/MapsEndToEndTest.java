@@ -32,6 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Maps through HTTP, batches, the Java client and the commands. */
 @Timeout(120)
@@ -328,5 +329,51 @@ class MapsEndToEndTest {
                 .contains("--add 'tags'");
         assertThat(cluster.run(0, "update", "b", "k", "--increment", "n=1.5").err())
                 .contains("'n=1.5'");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"ttl\":\"30d\"}", "{\"conflict\":\"last-write-wins\"}"})
+    void aMapIsImportedWhateverPropertiesItsBucketGotLater(String properties) throws IOException {
+        String bucket = "later" + properties.length();
+        post(bucket + "/k", "{\"increment\":{\"n\":5}}").successful();
+        api.request("PUT", "/v1/buckets/" + bucket, Map.of(), properties.getBytes(UTF_8))
+                .successful();
+        Path file =
+                Files.writeString(
+                        directory.resolve(bucket), cluster.run(0, "export", bucket).printed());
+        cluster.run(0, "delete", bucket, "k").printed();
+
+        for (int run = 0; run < 3; run++) {
+            cluster.run(0, "import", bucket, file).printed();
+            cluster.run(0, "update", bucket, "k", "--increment=n=1", "--force").printed();
+            assertThat(get(bucket + "/k")).isEqualTo("200 {\"counters\":{\"n\":6}}");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10", "27670116110564327424"})
+    void importsThatHaveAllReadAnAbsentKeyCountOnce(String total) {
+        String json = "{\"counters\":{\"n\":" + total + "}}";
+        ObjectLine.Restored map =
+                new ObjectLine.Restored(MapDocument.CONTENT_TYPE, json.getBytes(UTF_8), "", "");
+        for (int key = 0; key < 5; key++) {
+            String path = "/v1/kv/overlap/" + total + key;
+            IntStream.range(0, 4)
+                    .mapToObj(node ->
+                            new ImportedLine.Target(
+                                    cluster.api(node),
+                                    KeySpacePath.ORDINARY,
+                                    "overlap",
+                                    Map.of(),
+                                    Map.of()))
+                    .map(target ->
+                            CompletableFuture.runAsync(
+                                    () -> new MapImport(map).store(target, path, List.of(), null),
+                                    Thread::startVirtualThread))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+
+            assertThat(text(api.get(path))).isEqualTo("200 " + json);
+        }
     }
 }

@@ -96,7 +96,7 @@ class TlsTest {
         try (ClusterHere cluster = new ClusterHere(directory, 3, settings())) {
             String ca = "--ca=" + file("ca.pem");
             assertThat(cluster.run(0, "status").err())
-                    .contains("unreachable", "not issued by a trusted CA");
+                    .contains("unreachable", "not issued by a trusted CA", "--ca");
             String token = cluster.run(0, "token", "create", "root", "--role=admin", ca).printed();
             String root = "--token-file=" + Files.writeString(directory.resolve("token"), token);
             cluster.run(

@@ -52,6 +52,23 @@ class TokenCommandTest {
             assertThat(cluster.run(0, "token", "list", second).err()).contains("revoked");
             assertThat(cluster.run(0, "token", "list", last).printed())
                     .containsPattern("ops +token +admin");
+            assertRolesAreCheckedBeforeAnyChange(cluster, last);
         }
+    }
+
+    private void assertRolesAreCheckedBeforeAnyChange(ClusterHere cluster, String admin)
+            throws IOException {
+        String writer = option(cluster.run(0, "token", "create", "app", "--role=write:a", admin));
+        Path dump = directory.resolve("dump");
+        cluster.run(0, "put", "a", "k", "old", admin).printed();
+        cluster.run(0, "put", "b", "k", "old", admin).printed();
+        cluster.run(0, "export-all", dump, admin).printed();
+        cluster.run(0, "drop", "a", "--prefix=k", "--yes", writer).printed();
+        cluster.run(0, "put", "a", "k", "new", writer).printed();
+
+        assertThat(cluster.run(0, "drop", "a", "--yes", writer).err()).contains("admin:a");
+        assertThat(cluster.run(0, "import-all", dump, writer).err()).contains("write:b");
+
+        assertThat(cluster.run(0, "get", "a", "k", writer).printed()).isEqualTo("new");
     }
 }

@@ -55,7 +55,7 @@ public record Grant(Role role, String buckets) {
                 "the role '" + parts[0] + "' is not read, write or admin");
     }
 
-    boolean allows(Role needed, String bucket) {
+    public boolean allows(Role needed, String bucket) {
         return role.compareTo(needed) >= 0 && matches(bucket);
     }
 
