@@ -14,6 +14,7 @@ import coterie.replication.agreed.Grant.Role;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.FutureTask;
 import java.util.function.IntFunction;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
@@ -285,5 +286,37 @@ class LimitsTest {
         cluster.version = ClusterVersion.V0_2;
         assertThat(cluster.call("CreateTable", Requests.table("early")).toString())
                 .contains("InternalServerError", "upgrade.hold");
+    }
+
+    /** A node's threads have 512 KiB, and the size of a frame depends on the JIT compiler. */
+    @Test
+    void theDeepestExpressionsNeedOnlyPartOfANodesStack() throws Exception {
+        cluster.ok("PutItem", put("k", text(1)));
+        Runnable requests =
+                () -> {
+                    for (int i = 0; i < 30; i++) {
+                        for (String level : List.of("(", "size(", "a=(", "a IN((")) {
+                            assertRejected(
+                                    cluster.call("Scan", filter(level.repeat(600))),
+                                    "nesting levels");
+                        }
+                        cluster.ok(
+                                "Scan", filter("(".repeat(149) + "a=b" + " OR a=b)".repeat(149)));
+                        cluster.ok("Scan", filter("NOT ".repeat(299) + "a=b"));
+                        assertLimit(
+                                "UpdateItem",
+                                159,
+                                n ->
+                                        update(
+                                                "SET w="
+                                                        + "if_not_exists(a,".repeat(n)
+                                                        + "v"
+                                                        + ")".repeat(n)),
+                                "160 nesting levels");
+                    }
+                };
+        FutureTask<Void> task = new FutureTask<>(requests, null);
+        Thread.ofPlatform().stackSize(384 << 10).start(task);
+        task.get();
     }
 }

@@ -62,13 +62,34 @@ public record Evaluator(Item item) {
         return value;
     }
 
+    /** Unwraps further negations, which no nesting limit bounds. */
+    private boolean fails(Expression condition) {
+        boolean isNegated = true;
+        Expression inner = condition;
+        while (inner instanceof Call call && call.operator() == Operator.NOT) {
+            isNegated = !isNegated;
+            inner = call.operands().getFirst();
+        }
+        return matches(inner) != isNegated;
+    }
+
+    /** A loop, because a stream would take ten stack frames for each level. */
+    private boolean anyIs(boolean result, List<Expression> conditions) {
+        for (Expression condition : conditions) {
+            if (matches(condition) == result) {
+                return true;
+            }
+        }
+        return false;
+    }
+
     private @Nullable AttributeValue call(Operator operator, List<Expression> operands) {
         Expression first = operands.getFirst();
         Expression last = operands.getLast();
         return switch (operator) {
-            case AND -> bool(operands.stream().allMatch(this::matches));
-            case OR -> bool(operands.stream().anyMatch(this::matches));
-            case NOT -> bool(!matches(first));
+            case AND -> bool(!anyIs(false, operands));
+            case OR -> bool(anyIs(true, operands));
+            case NOT -> bool(fails(first));
             case EQ -> bool(areEqual(first, last));
             case NE -> bool(!areEqual(first, last));
             case LT -> bool(ascend(first, last, false));

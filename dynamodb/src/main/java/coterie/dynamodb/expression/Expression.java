@@ -4,6 +4,7 @@ import coterie.dynamodb.value.AttributeValue;
 import coterie.dynamodb.value.ListValue;
 import coterie.dynamodb.value.MapValue;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -28,7 +29,20 @@ public sealed interface Expression {
 
         @Override
         public Stream<DocumentPath> paths() {
-            return operands.stream().flatMap(Expression::paths);
+            Stream.Builder<DocumentPath> paths = Stream.builder();
+            addPaths(paths);
+            return paths.build();
+        }
+
+        /** Nested streams would take ten stack frames for each level. */
+        private void addPaths(Consumer<DocumentPath> paths) {
+            for (Expression operand : operands) {
+                if (operand instanceof Call call) {
+                    call.addPaths(paths);
+                } else {
+                    operand.paths().forEach(paths);
+                }
+            }
         }
     }
 

@@ -26,7 +26,13 @@ import org.jspecify.annotations.Nullable;
 final class ExpressionParser {
     private static final int MAX_BYTES = 4_096;
     private static final int MAX_OPERATORS = 300;
-    private static final int MAX_NESTING = 300;
+
+    /**
+     * SDKs put each junction in parentheses, which makes 150 levels of {@link #MAX_OPERATORS}. A
+     * level can take over a kilobyte of stack.
+     */
+    private static final int MAX_NESTING = 160;
+
     private static final Set<String> KEYWORDS =
             Set.of("AND", "OR", "NOT", "BETWEEN", "IN", "SET", "ADD", "DELETE");
     private static final Pattern LIST_INDEX = Pattern.compile("0|[1-9][0-9]*+");
@@ -71,7 +77,7 @@ final class ExpressionParser {
     }
 
     Expression condition() {
-        return finish(asCondition(junction(Operator.OR)));
+        return finish(asCondition(junction()));
     }
 
     PathTree projection() {
@@ -136,42 +142,49 @@ final class ExpressionParser {
         return operator == null ? left : call(operator, List.of(left, primary()));
     }
 
-    /** Parses terms joined by {@code OR}, or by {@code AND}, which binds more tightly. */
-    private Expression junction(Operator operator) {
-        Expression left = operator == Operator.OR ? junction(Operator.AND) : negation();
-        while (lexer.isAt(operator.name())) {
-            Expression first = asCondition(left);
-            lexer.advance();
-            left =
-                    call(
-                            operator,
-                            List.of(
-                                    first,
-                                    asCondition(
-                                            operator == Operator.OR
-                                                    ? junction(Operator.AND)
-                                                    : negation())));
-        }
-        return left;
+    /**
+     * Parses terms joined by {@code OR}, {@code AND} and {@code NOT}. A method for each would
+     * double the stack that a nesting level takes.
+     */
+    private Expression junction() {
+        Expression any = null;
+        do {
+            Expression all = null;
+            do {
+                int negations = 0;
+                while (lexer.accept("NOT")) {
+                    negations++;
+                }
+                all = join(Operator.AND, all, negate(negations, comparison(primary())));
+            } while (continuesWith(Operator.AND, all));
+            any = join(Operator.OR, any, all);
+        } while (continuesWith(Operator.OR, any));
+        return any;
     }
 
-    private Expression negation() {
-        int negations = 0;
-        while (lexer.accept("NOT")) {
-            negations++;
+    private boolean continuesWith(Operator operator, Expression left) {
+        if (lexer.isAt(operator.name())) {
+            var _ = asCondition(left);
         }
-        Expression term = comparison();
-        for (; negations > 0; negations--) {
-            term = call(Operator.NOT, List.of(asCondition(term)));
+        return lexer.accept(operator.name());
+    }
+
+    private Expression join(Operator operator, @Nullable Expression left, Expression right) {
+        return left == null ? right : call(operator, List.of(left, asCondition(right)));
+    }
+
+    private Expression negate(int times, Expression term) {
+        Expression result = term;
+        for (int i = 0; i < times; i++) {
+            result = call(Operator.NOT, List.of(asCondition(result)));
         }
-        return term;
+        return result;
     }
 
     /**
      * May return a bare operand, because a parenthesis can open either a condition or an operand.
      */
-    private Expression comparison() {
-        Expression left = primary();
+    private Expression comparison(Expression left) {
         for (Operator comparator : Operator.COMPARATORS) {
             if (lexer.accept(comparator.toString())) {
                 return call(comparator, List.of(asOperand(left), asOperand(primary())));
@@ -209,7 +222,7 @@ final class ExpressionParser {
     private Expression group() {
         int start = lexer.position();
         lexer.advance();
-        Expression inner = isUpdate ? sum() : junction(Operator.OR);
+        Expression inner = isUpdate ? sum() : junction();
         if (lastGroupStart == start + 1 && lastGroupEnd == lexer.position() - 1) {
             note(Mistake.PARENTHESES, "The expression has redundant parentheses;");
         }
