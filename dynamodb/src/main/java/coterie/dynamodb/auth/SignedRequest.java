@@ -16,6 +16,7 @@ import java.util.List;
 import java.util.Locale;
 import java.util.Set;
 import java.util.function.Function;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import javax.crypto.Mac;
 import javax.crypto.spec.SecretKeySpec;
@@ -34,6 +35,7 @@ public final class SignedRequest {
     private static final String TERMINATOR = "aws4_request";
     private static final List<String> REQUIRED_HEADERS =
             List.of("host", "x-amz-date", "x-amz-target");
+    private static final Pattern KEY_ID = Pattern.compile("Credential=([^/,]*)");
     private static final Pattern WHITESPACE = Pattern.compile("[ \t]+");
     private static final DateTimeFormatter TIMESTAMP =
             DateTimeFormatter.ofPattern("uuuuMMdd'T'HHmmss'Z'", Locale.ROOT)
@@ -74,6 +76,12 @@ public final class SignedRequest {
 
     public String accessKeyId() {
         return accessKeyId;
+    }
+
+    /** The key id in a header that has not been checked, or an empty string. */
+    public static String claimedKeyId(String authorization) {
+        Matcher id = KEY_ID.matcher(authorization);
+        return id.find() ? id.group(1) : "";
     }
 
     /** Whether one of the secrets has signed these headers and this body. */

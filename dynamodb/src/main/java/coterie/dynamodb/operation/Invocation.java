@@ -40,7 +40,7 @@ public record Invocation(
                     ErrorType.ACCESS_DENIED,
                     DynamoException.fill(
                             "User: {} is not authorized: the request needs the role {} on the table {}",
-                            caller,
+                            caller.isEmpty() ? "anonymous" : caller,
                             role,
                             name));
         }

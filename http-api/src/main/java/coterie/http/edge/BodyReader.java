@@ -5,7 +5,10 @@ import io.netty.handler.codec.DecoderException;
 import io.vertx.core.buffer.Buffer;
 import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
+import java.io.IOException;
+import java.io.InputStream;
 import java.util.Arrays;
+import java.util.Objects;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
@@ -165,13 +168,19 @@ public final class BodyReader {
     }
 
     private boolean grow(int capacity) {
-        Problem rejection = exchange.client().share().bytesIn().tryTake(capacity - bytes.length);
+        Problem rejection = tryGrow(capacity);
         if (rejection != null) {
             giveUp(rejection);
-            return false;
         }
-        bytes = Arrays.copyOf(bytes, capacity);
-        return true;
+        return rejection == null;
+    }
+
+    private @Nullable Problem tryGrow(int capacity) {
+        Problem rejection = exchange.client().share().bytesIn().tryTake(capacity - bytes.length);
+        if (rejection == null) {
+            bytes = Arrays.copyOf(bytes, capacity);
+        }
+        return rejection;
     }
 
     private void end() {
@@ -185,6 +194,34 @@ public final class BodyReader {
         over = true;
         stopWatching();
         whole.accept(length == bytes.length ? bytes : Arrays.copyOf(bytes, length));
+    }
+
+    /**
+     * Inflates the complete body. The result has the same size limit, and replaces the body in the
+     * budget.
+     *
+     * @throws RequestRejectedException if it is corrupt or too large
+     */
+    public byte[] gunzip(byte[] body) {
+        try (InputStream in = new BoundedGzipStream(body)) {
+            int total = 0;
+            for (int next = in.read(); next >= 0; next = in.read()) {
+                if (total == limitBytes) {
+                    throw new RequestRejectedException(tooLarge("the inflated body", limitBytes));
+                }
+                Problem rejection = tryGrow(Math.min(limitBytes, 2 * bytes.length));
+                if (rejection != null) {
+                    throw new RequestRejectedException(rejection);
+                }
+                bytes[total++] = (byte) next;
+                total += in.readNBytes(bytes, total, bytes.length - total);
+            }
+            return Arrays.copyOf(bytes, total);
+        } catch (IOException e) {
+            throw RequestRejectedException.badRequest(
+                    "the body is not valid gzip: "
+                            + Objects.requireNonNullElse(e.getMessage(), "it is truncated"));
+        }
     }
 
     private void giveUp(@Nullable Problem problem) {

@@ -39,20 +39,27 @@ record DynamoAuthentication(Authentication tokens, ClusterView cluster, AccessKe
             tokens.identify(exchange, caller -> next.accept(_ -> caller));
             return;
         }
+        Credential anonymous = cluster.agreed().credentials().get(Credential.ANONYMOUS);
+        if (anonymous != null && !isIssued(SignedRequest.claimedKeyId(header))) {
+            // SDKs sign every request, so a made-up key is their way to send no credentials.
+            next.accept(_ -> cluster.agreed().credentials().get(Credential.ANONYMOUS));
+            return;
+        }
         SignedRequest signed = parse(header, exchange.headers(), host);
-        Credential named = credential(signed);
-        if (named != null && named.name().equals(Credential.ANONYMOUS)) {
-            // SDKs sign every request, so this is their only way to use the anonymous roles.
-            next.accept(_ -> named);
-        } else if (!keys.isEnabled()) {
+        if (!keys.isEnabled()) {
             exchange.problem(
                     DynamoResponder.unauthorized(
                             ErrorType.UNRECOGNIZED_CLIENT, AccessKeys.DISABLED));
-        } else if (named == null) {
+        } else if (credential(signed) == null) {
             rejectWrongKey(exchange);
         } else {
             next.accept(body -> verify(signed, body));
         }
+    }
+
+    private boolean isIssued(String keyId) {
+        Credential stored = cluster.agreed().credentials().get(keyId);
+        return keys.isEnabled() && stored != null && !stored.hash().isEmpty();
     }
 
     void rejectWrongKey(HttpExchange exchange) {

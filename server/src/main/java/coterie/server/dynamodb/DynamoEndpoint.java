@@ -10,11 +10,13 @@ import coterie.http.edge.BodyReader;
 import coterie.http.edge.HttpEdge;
 import coterie.http.edge.HttpExchange;
 import coterie.http.edge.Problem;
+import coterie.http.edge.ProblemCode;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RpcApi;
 import coterie.replication.agreed.Credential;
 import coterie.replication.agreed.Grant;
 import coterie.telemetry.Meters;
+import io.vertx.core.http.HttpHeaders;
 import io.vertx.core.http.HttpServerRequest;
 import java.time.Duration;
 import java.util.function.BiConsumer;
@@ -26,6 +28,9 @@ public final class DynamoEndpoint implements RpcApi {
     /** A request may wait for admission for a fraction of this. */
     private static final long TIMEOUT_NANOS = Duration.ofSeconds(5).toNanos();
 
+    /** Without this advice, SDKs use up their retries long before a node has started. */
+    private static final String STARTING_RETRY_MILLIS = "2000";
+
     private final BiConsumer<DynamoRequest, Consumer<DynamoResponse>> database;
     private final DynamoAuthentication authentication;
     private final AdmissionControl admission;
@@ -36,6 +41,14 @@ public final class DynamoEndpoint implements RpcApi {
             BiConsumer<DynamoRequest, Consumer<DynamoResponse>> database,
             HttpEdge edge,
             HttpApi.Parts parts) {
+        this(database, edge, parts, parts.gate());
+    }
+
+    DynamoEndpoint(
+            BiConsumer<DynamoRequest, Consumer<DynamoResponse>> database,
+            HttpEdge edge,
+            HttpApi.Parts parts,
+            ReadinessGate gate) {
         this.database = database;
         this.authentication =
                 new DynamoAuthentication(
@@ -43,7 +56,7 @@ public final class DynamoEndpoint implements RpcApi {
                         parts.cluster(),
                         parts.access().accessKeys());
         this.admission = edge.admission();
-        this.gate = parts.gate();
+        this.gate = gate;
         this.responder = new DynamoResponder(new Meters(parts.registry()));
     }
 
@@ -80,7 +93,7 @@ public final class DynamoEndpoint implements RpcApi {
                     DynamoRequest request =
                             new DynamoRequest(
                                     DynamoResponder.target(exchange.request()),
-                                    body,
+                                    isGzipped(exchange) ? reader.gunzip(body) : body,
                                     host,
                                     isAnonymous(caller) ? "" : caller.name(),
                                     (role, table) -> authorize(exchange, caller, role, table));
@@ -90,6 +103,10 @@ public final class DynamoEndpoint implements RpcApi {
                             reader,
                             _ -> execute(exchange, request, reader));
                 });
+    }
+
+    private static boolean isGzipped(HttpExchange exchange) {
+        return exchange.headers().contains(HttpHeaders.CONTENT_ENCODING, "gzip", true);
     }
 
     private boolean authorize(
@@ -127,6 +144,9 @@ public final class DynamoEndpoint implements RpcApi {
 
     @Override
     public void reject(HttpExchange exchange, Problem problem) {
+        if (problem.code() == ProblemCode.NOT_READY && !gate.isClosedForGood()) {
+            exchange.header("x-amz-retry-after", STARTING_RETRY_MILLIS);
+        }
         responder.send(exchange, problem);
     }
 }

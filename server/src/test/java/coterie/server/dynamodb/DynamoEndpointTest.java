@@ -13,13 +13,17 @@ import coterie.http.RawClient;
 import coterie.http.RawClient.Response;
 import coterie.http.edge.AccessPolicy;
 import coterie.http.edge.HttpEdge;
+import coterie.http.edge.ReadinessGate;
 import coterie.replication.agreed.Command;
 import coterie.replication.agreed.Grant;
 import coterie.ring.ClusterId;
 import coterie.security.AccessKeys;
 import coterie.security.Secrets;
 import coterie.telemetry.Logging;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.time.Instant;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.BlockingQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
@@ -28,6 +32,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.DoublePredicate;
 import java.util.zip.CRC32;
+import java.util.zip.GZIPOutputStream;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
@@ -200,6 +205,15 @@ class DynamoEndpointTest {
     }
 
     @Test
+    void onlyAStartingNodeTellsSdksToWait() {
+        ReadinessGate gate = new ReadinessGate("starting");
+        api.mount((edge, parts) -> new DynamoEndpoint(this::execute, edge, parts, gate));
+        assertThat(call("GetItem", HOST).headers()).containsEntry("x-amz-retry-after", "2000");
+        gate.drain();
+        assertThat(call("GetItem", HOST).headers()).doesNotContainKey("x-amz-retry-after");
+    }
+
+    @Test
     void metricsNameOnlyKnownOperations() {
         call("Query", HOST);
         call("Invented", "Host: rebound.test");
@@ -229,6 +243,64 @@ class DynamoEndpointTest {
 
         assertThat(requests).extracting(DynamoRequest::caller).containsExactly("ops", "");
         assertThat(requests.getLast().isAllowed().test(Grant.Role.WRITE, "orders")).isFalse();
+        awaitHeldBytes(bytes -> bytes == 0);
+    }
+
+    @Test
+    void aKeyThatTheClusterDidNotIssueIsAnonymous() {
+        try (ApiServer keyless = start(Secrets.NONE)) {
+            for (ApiServer server : List.of(api, keyless)) {
+                server.put("/v1/tokens/anonymous", "{\"roles\":[\"admin\"]}");
+                String token = bearer(server, "ops");
+                assertThat(send(server, wronglySigned("dev")).status()).isEqualTo(200);
+                assertThat(
+                                send(
+                                                server,
+                                                request(
+                                                        "GetItem",
+                                                        HOST,
+                                                        "Authorization: AWS4-nonsense"))
+                                        .status())
+                        .isEqualTo(200);
+                assertThat(send(server, wronglySigned("ops")).status())
+                        .isEqualTo(server.equals(keyless) ? 200 : 400);
+                server.request("DELETE", "/v1/tokens/anonymous", token);
+                assertError(send(server, wronglySigned("dev")), 400, "UnrecognizedClient");
+            }
+        }
+        assertThat(requests).extracting(DynamoRequest::caller).containsOnly("");
+    }
+
+    private static byte[] gzip(int members, int bytesEach) throws IOException {
+        ByteArrayOutputStream all = new ByteArrayOutputStream();
+        for (int i = 0; i < members; i++) {
+            try (GZIPOutputStream member = new GZIPOutputStream(all)) {
+                member.write(ok(bytesEach).body());
+            }
+        }
+        return all.toByteArray();
+    }
+
+    private Response sendGzipped(byte[] body) {
+        String headers =
+                request("PutItem", HOST, "Content-Encoding: gzip")
+                        .replace(": 2", ": " + body.length)
+                        .replace("{}", "");
+        try (RawClient client = api.client()) {
+            return client.send(headers).send(body).receive();
+        }
+    }
+
+    @Test
+    void aGzippedBodyIsInflatedUpToTheLimit() throws IOException {
+        assertThat(sendGzipped(gzip(64, LIMIT_BYTES / 64)).status()).isEqualTo(200);
+        assertThat(requests.getFirst().body().length).isEqualTo(LIMIT_BYTES);
+        assertThat(requests.getFirst().body()).isEqualTo(ok(LIMIT_BYTES).body());
+        assertError(sendGzipped(gzip(1, LIMIT_BYTES + 1)), 413, "RequestEntityTooLarge");
+        assertError(sendGzipped(Arrays.copyOf(gzip(1, 100), 20)), 400, "Validation");
+        assertError(sendGzipped(ok(100).body()), 400, "Validation");
+        assertError(sendGzipped(gzip(20_000, 0)), 400, "Validation");
+        assertThat(requests).hasSize(1);
         awaitHeldBytes(bytes -> bytes == 0);
     }
 

@@ -1,0 +1,27 @@
+package coterie.http.edge;
+
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.util.zip.GZIPInputStream;
+import java.util.zip.ZipException;
+
+/** Bounds the recursion of {@link GZIPInputStream}, which calls itself for each empty member. */
+final class BoundedGzipStream extends GZIPInputStream {
+    private static final int MAX_DEPTH = 16;
+
+    private int depth;
+
+    BoundedGzipStream(byte[] compressed) throws IOException {
+        super(new ByteArrayInputStream(compressed));
+    }
+
+    @Override
+    public int read(byte[] buffer, int offset, int length) throws IOException {
+        if (++depth > MAX_DEPTH) {
+            throw new ZipException(MAX_DEPTH + " consecutive members have no more data");
+        }
+        int count = super.read(buffer, offset, length);
+        depth--;
+        return count;
+    }
+}
