@@ -487,9 +487,45 @@ class StoreRulesTest {
     @Test
     void aDeletionFinishesWithoutTheNodeThatBeganIt() {
         cluster.ok("PutItem", put("k", "a"));
-        cluster.ok(2, "DeleteTable", table());
+        var _ = cluster.start(2, "DeleteTable", table());
+        time.pass(100);
         cluster.crash(2);
         time.pass(20_000);
         assertThat(keys.size()).isZero();
+    }
+
+    @Test
+    void theNameIsFreeWhenDeleteTableReturns() {
+        Supplier<ObjectNode> deletion = cluster.start(1, "DeleteTable", table());
+        time.pass(100);
+        assertThat(cluster.call("UpdateTable", Requests.addIndex("tbl", "h")).toString())
+                .contains("ResourceInUseException", "being deleted");
+        assertThat(error(deletion.get())).isEmpty();
+        cluster.ok(2, "CreateTable", Requests.table("tbl"));
+    }
+
+    @Test
+    void aSlowPageIsFilledOrFails() {
+        IntStream.range(0, 60).forEach(i -> cluster.ok("PutItem", put("k" + i, "a")));
+        for (ObjectNode scan :
+                List.of(table(), table().put("Limit", 60), table().put("IndexName", "by-g"))) {
+            keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 3_000);
+            assertThat(cluster.ok("Scan", scan).path("Count").asInt()).isEqualTo(60);
+            keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 5_000);
+            assertThat(cluster.call("Scan", scan).toString()).contains(UNKNOWN, "lower Limit");
+        }
+    }
+
+    @Test
+    void onlyALongPageWithoutALimitEndsEarly() {
+        IntStream.range(0, 1_100).forEach(i -> cluster.ok("PutItem", put("k" + i, "a")));
+        ObjectNode scan = table().put("IndexName", "by-g");
+        keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 3_000);
+        ObjectNode page = cluster.ok("Scan", scan);
+        assertThat(page.path("Count").asInt()).isBetween(1_000, 1_099);
+        assertThat(page.has("LastEvaluatedKey")).isTrue();
+        keys.next(Access.RANGE, Fate.SLOW_RESPONSE, 3_000);
+        assertThat(cluster.ok("Scan", scan.put("Limit", 1_100)).path("Count").asInt())
+                .isEqualTo(1_100);
     }
 }

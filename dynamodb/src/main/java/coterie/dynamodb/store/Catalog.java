@@ -44,7 +44,7 @@ public final class Catalog {
      * A name stays taken until no cache has the old table, into which a node would otherwise
      * acknowledge writes.
      */
-    private static final long DELETING_NANOS = 2 * Loop.SECOND;
+    private static final long DELETING_NANOS = CACHE_NANOS + CACHE_NANOS / 5;
 
     private final Loop loop;
     private final LinkedHashMap<String, Cached> cache = new LinkedHashMap<>();
@@ -212,16 +212,17 @@ public final class Catalog {
                 });
     }
 
-    /** If this node fails before it frees the name, the job that drops the items does so. */
+    /**
+     * Completes when the name is free. If freeing it fails, the table is deleted all the same, and
+     * the job that drops the items frees the name.
+     */
     public CompletableFuture<Table> delete(Scope scope, String name) {
         return change(scope, name, TableChanges::delete)
-                .thenApply(changed -> {
-                    long id = changed.after().id();
-                    Futures.detach(
-                            loop.delay(DELETING_NANOS)
-                                    .thenCompose(_ -> freeName(new Scope(loop), name, id)));
-                    return changed.after();
-                });
+                .thenApply(Changed::after)
+                .thenCompose(table ->
+                        loop.delay(DELETING_NANOS)
+                                .thenCompose(_ -> freeName(scope, name, table.id()))
+                                .handle((_, _) -> table));
     }
 
     /** Removes the description if it is that of the deleted table with this id. */

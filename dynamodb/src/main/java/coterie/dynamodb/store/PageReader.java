@@ -6,6 +6,7 @@ import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import coterie.dynamodb.table.Index;
 import coterie.dynamodb.table.StorageKeys;
+import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.Item;
 import coterie.dynamodb.value.Scalar;
 import coterie.replication.api.RangeOutcome;
@@ -29,6 +30,13 @@ import org.jspecify.annotations.Nullable;
 public final class PageReader {
     static final int MAX_BYTES = 1 << 20;
     private static final int PARALLEL_ITEM_READS = 16;
+
+    /**
+     * Many clients take a short page for the last one. So only a page without a limit may end for
+     * lack of time, and only with this many items: a megabyte of small index entries might never be
+     * read in time.
+     */
+    private static final int MIN_LATE_ITEMS = 1_000;
 
     private final Scope scope;
     private final EntryCollector collector;
@@ -73,7 +81,7 @@ public final class PageReader {
                 from = groupPrefix == null ? StorageKeys.above(position) : groupPrefix;
             }
         }
-        return read(
+        return fill(
                 new RangePages(
                         scope,
                         new KeyRange(
@@ -108,7 +116,7 @@ public final class PageReader {
             first = partition;
             from = StorageKeys.above(position);
         }
-        return read(
+        return fill(
                 new RangePages(
                         scope,
                         first == end ? null : RangePages.ofPartition(request.bucket(), first, from),
@@ -117,6 +125,21 @@ public final class PageReader {
 
     private PartitionId partitionOf(byte[] key) {
         return scope.loop.cluster.partitioner().of(Key.of(request.bucket(), key));
+    }
+
+    private CompletableFuture<Page> fill(RangePages pages) {
+        return read(pages)
+                .exceptionally(failure -> {
+                    DynamoException error = Futures.asError(failure);
+                    throw scope.remainingNanos() > 0
+                            ? error
+                            : new DynamoException(
+                                    error.type(),
+                                    DynamoException.fill(
+                                            "{}. The page had {} items by then; a lower Limit may help",
+                                            error.getMessage(),
+                                            items.size()));
+                });
     }
 
     private CompletableFuture<Page> read(RangePages pages) {
@@ -145,9 +168,10 @@ public final class PageReader {
             RangeOutcome.Entry entry = entries.next();
             offer(entry.key().bytes(), StoredItem.of(entry.strong()).item());
         }
-        // A page can end only at an item, because a storage key cannot be turned back into a key.
         boolean hasMore = entries.hasNext() || pages.rest() != null;
-        if (isFull() || (hasMore && !items.isEmpty() && scope.isLate())) {
+        boolean mayEndEarly =
+                request.limit() == Integer.MAX_VALUE && items.size() >= MIN_LATE_ITEMS;
+        if (isFull() || (hasMore && mayEndEarly && scope.isLate())) {
             return completedFuture(new Page(items, true));
         }
         return index != null && entries.hasNext()
