@@ -11,7 +11,7 @@ const MAX_CELL_LENGTH = 48;
 /**
  * @typedef {Record<string, any>} Attribute
  * @typedef {Record<string, Attribute>} Item
- * @typedef {{AttributeName: string}[]} KeySchema
+ * @typedef {{AttributeName: string, KeyType: string}[]} KeySchema
  * @typedef {{IndexName: string, IndexStatus?: string, KeySchema: KeySchema}} Index
  * @typedef {{TableName: string, TableStatus: string, KeySchema: KeySchema, GlobalSecondaryIndexes?: Index[],
  *   LocalSecondaryIndexes?: Index[], AttributeDefinitions: {AttributeName: string, AttributeType: string}[]}} Table
@@ -59,8 +59,13 @@ const typeOf = (described, name) =>
 function schema(described) {
   /** @param {string} name @param {string} kind @param {KeySchema} keys */
   const row = (name, kind, keys, status = described.TableStatus) => {
-    const [partition, sort = "–"] = keys.map((key) => `${key.AttributeName} (${typeOf(described, key.AttributeName)})`);
-    return [name, kind, partition, sort, status.toLowerCase()];
+    const [partition, sort] = ["HASH", "RANGE"].map((type) =>
+      keys
+        .filter((key) => key.KeyType === type)
+        .map((key) => `${key.AttributeName} (${typeOf(described, key.AttributeName)})`)
+        .join(", "),
+    );
+    return [name, kind, partition, sort || "–", status.toLowerCase()];
   };
   /** @param {string} kind @param {Index[]} all */
   const indexes = (kind, all = []) => all.map((one) => row(one.IndexName, kind, one.KeySchema, one.IndexStatus));

@@ -147,8 +147,8 @@ public record Expressions(
                 .forEachEntry((name, term) ->
                         conditions.put(
                                 name, KeyCondition.of(LegacyParameters.comparison(name, term))));
-        if (conditions.isEmpty() || conditions.size() > 2) {
-            throw validation("Conditions can be of length 1 or 2 only");
+        if (conditions.isEmpty() || (conditions.size() > 2 && !request.has("IndexName"))) {
+            throw KeyCondition.wrongCount();
         }
         return conditions;
     }

@@ -7,6 +7,7 @@ import coterie.dynamodb.expression.Expression.DocumentPath;
 import coterie.dynamodb.expression.Expression.Literal;
 import coterie.dynamodb.value.AttributeValue;
 import coterie.dynamodb.value.DynamoException;
+import coterie.dynamodb.value.Scalar;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -18,6 +19,15 @@ public record KeyCondition(Operator operator, List<AttributeValue> values) {
             case EQ, LT, LE, GT, GE, BETWEEN, BEGINS_WITH -> true;
             default -> false;
         };
+    }
+
+    /** The first value, once it has been checked against the key. */
+    public byte[] firstBytes() {
+        return ((Scalar) values.getFirst()).bytes();
+    }
+
+    public static DynamoException wrongCount() {
+        return validation("Conditions can be of length 1 or 2 only");
     }
 
     static KeyCondition of(Call call) {

@@ -9,30 +9,27 @@ import coterie.dynamodb.expression.Operator;
 import coterie.dynamodb.store.PageRequest;
 import coterie.dynamodb.store.SortRange;
 import coterie.dynamodb.table.KeyAttribute;
+import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.Item;
-import coterie.dynamodb.value.Scalar;
+import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Map;
 
 /** The keys that a query selects. */
-record QueryKeys(Scalar partitionKey, SortRange sortKeys) {
+@SuppressWarnings("ArrayRecordComponent") // never compared
+record QueryKeys(byte[] partitionKey, SortRange sortKeys) {
     /** Checks the key conditions, the start key and the filter against the schema. */
     static QueryKeys of(PageRequest wanted, Expressions expressions, boolean hasLegacyFilter) {
         List<KeyAttribute> keys = wanted.keys();
-        Map<String, KeyCondition> conditions = expressions.keyConditions();
-        if (conditions.size() > keys.size()) {
-            throw unsupported();
-        }
-        KeyCondition onPartition = checked(keys.getFirst(), conditions);
-        KeyCondition onSort = conditions.size() == 1 ? null : checked(keys.getLast(), conditions);
-        QueryKeys selected =
-                new QueryKeys((Scalar) onPartition.values().getFirst(), SortRange.of(onSort));
+        QueryKeys selected = select(keys, expressions.keyConditions());
         Item start = wanted.start();
-        if (start != null && !selected.sortKeys.contains(keys.getLast().bytesIn(start))) {
+        if (start != null && !selected.sortKeys.contains(StorageKeys.sortKey(keys, start))) {
             throw validation("The provided starting key does not match the range key predicate");
         }
-        if (start != null && !selected.partitionKey.equals(start.get(keys.getFirst().name()))) {
+        if (start != null
+                && !Arrays.equals(selected.partitionKey, StorageKeys.partitionKey(keys, start))) {
             throw validation(
                     "The provided starting key is outside query boundaries based on provided conditions");
         }
@@ -46,6 +43,33 @@ record QueryKeys(Scalar partitionKey, SortRange sortKeys) {
             }
         }
         return selected;
+    }
+
+    /** The conditions must cover the partition key, and the sort key from left to right. */
+    private static QueryKeys select(List<KeyAttribute> keys, Map<String, KeyCondition> conditions) {
+        if (conditions.size() > keys.size()) {
+            throw conditions.size() > 2 && keys.size() <= 2
+                    ? KeyCondition.wrongCount()
+                    : unsupported();
+        }
+        List<byte[]> partitionKey =
+                keys.stream()
+                        .filter(KeyAttribute::isPartitionKey)
+                        .map(key -> checked(key, conditions).firstBytes())
+                        .toList();
+        List<KeyCondition> onSort = new ArrayList<>();
+        for (int i = partitionKey.size(); i < conditions.size(); i++) {
+            onSort.add(checked(keys.get(i), conditions));
+            if (i < conditions.size() - 1 && onSort.getLast().operator() != Operator.EQ) {
+                throw validation(
+                        "Query key condition not supported: {} needs an equality condition,"
+                                + " because a later key attribute has a condition",
+                        keys.get(i).name());
+            }
+        }
+        return new QueryKeys(
+                StorageKeys.join(partitionKey),
+                SortRange.of(onSort, keys.size() - partitionKey.size()));
     }
 
     private static KeyCondition checked(KeyAttribute key, Map<String, KeyCondition> conditions) {

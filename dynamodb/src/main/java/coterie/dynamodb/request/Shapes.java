@@ -139,11 +139,9 @@ public final class Shapes {
                                     .optional("WriteUnitsPerSecond", UNITS));
     private static final Shape DEFINITIONS =
             list(required("AttributeName", KEY_NAME).required("AttributeType", choice("B N S")));
-    private static final Shape KEY_SCHEMA =
-            new ListOf(
-                    required("AttributeName", KEY_NAME).required("KeyType", choice("HASH RANGE")),
-                    1,
-                    2);
+    private static final Shape KEY_ELEMENT =
+            required("AttributeName", KEY_NAME).required("KeyType", choice("HASH RANGE"));
+    private static final Shape KEY_SCHEMA = new ListOf(KEY_ELEMENT, 1, 2);
     private static final Struct INDEX = required("IndexName", INDEX_NAME);
     private static final Struct NEW_INDEX =
             INDEX.required("KeySchema", KEY_SCHEMA)
@@ -151,6 +149,8 @@ public final class Shapes {
                             "Projection",
                             optional("ProjectionType", choice("ALL INCLUDE KEYS_ONLY"))
                                     .optional("NonKeyAttributes", new ListOf(KEY_NAME, 1, 20)));
+    private static final Struct GLOBAL_INDEX =
+            NEW_INDEX.required("KeySchema", new ListOf(KEY_ELEMENT, 1, 8)).and(THROUGHPUT);
     private static final Shape TAG_KEY = new Text(1, 128);
     private static final Shape TAGS =
             list(required("Key", TAG_KEY).required("Value", new Text(0, 256)));
@@ -169,7 +169,7 @@ public final class Shapes {
                     .and(SETTINGS)
                     .required("KeySchema", KEY_SCHEMA)
                     .optional("LocalSecondaryIndexes", list(NEW_INDEX))
-                    .optional("GlobalSecondaryIndexes", list(NEW_INDEX.and(THROUGHPUT)))
+                    .optional("GlobalSecondaryIndexes", list(GLOBAL_INDEX))
                     .optional("Tags", TAGS);
     public static final Struct UPDATE_TABLE =
             SETTINGS.optional("AttributeDefinitions", DEFINITIONS)
@@ -177,7 +177,7 @@ public final class Shapes {
                             "GlobalSecondaryIndexUpdates",
                             list(
                                     optional("Update", INDEX.and(THROUGHPUT))
-                                            .optional("Create", NEW_INDEX.and(THROUGHPUT))
+                                            .optional("Create", GLOBAL_INDEX)
                                             .optional("Delete", INDEX)));
     public static final Struct LIST_TABLES =
             optional("Limit", new Integral(1, 100)).optional("ExclusiveStartTableName", TABLE_NAME);

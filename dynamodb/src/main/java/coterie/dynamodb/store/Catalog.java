@@ -8,6 +8,8 @@ import coterie.dynamodb.table.Table;
 import coterie.dynamodb.table.TableChanges;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
+import coterie.replication.agreed.ClusterVersion;
+import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.api.TransactionRequest.Part;
 import coterie.replication.register.Condition;
@@ -60,6 +62,15 @@ public final class Catalog {
 
     private static Key keyOf(String name) {
         return Key.of(BUCKET, name.getBytes(US_ASCII));
+    }
+
+    /** Rejects a description that a member might not understand. */
+    private Content encode(Table table) {
+        String feature = table.newFeature();
+        if (feature != null && !loop.cluster.supports(ClusterVersion.V0_4)) {
+            throw Scope.serverError(Failure.NotReady.untilUpgrade(feature));
+        }
+        return new Content("", table.encode());
     }
 
     private static Table decode(Found found) {
@@ -143,10 +154,7 @@ public final class Catalog {
     }
 
     public CompletableFuture<Void> create(Scope scope, Table table) {
-        return scope.write(
-                        keyOf(table.name()),
-                        Condition.Absent.ABSENT,
-                        new Content("", table.encode()))
+        return scope.write(keyOf(table.name()), Condition.Absent.ABSENT, encode(table))
                 .thenAccept(isCreated -> {
                     if (!isCreated) {
                         throw new DynamoException(
@@ -188,7 +196,7 @@ public final class Catalog {
                             new Part(
                                     keyOf(name),
                                     new Condition.Unchanged(found.version()),
-                                    new Content("", next.encode())));
+                                    encode(next)));
                     Job.between(old, next)
                             .forEach(job ->
                                     parts.add(

@@ -8,7 +8,6 @@ import coterie.dynamodb.table.Index;
 import coterie.dynamodb.table.StorageKeys;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.Item;
-import coterie.dynamodb.value.Scalar;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.ring.Key;
@@ -61,9 +60,9 @@ public final class PageReader {
     }
 
     /** Reads from one partition key. The start key must be within the range. */
-    public CompletableFuture<Page> query(Scalar partitionKey, SortRange range, boolean isReverse) {
+    public CompletableFuture<Page> query(byte[] partitionKey, SortRange range, boolean isReverse) {
         group = new TruncatedGroup(request, range, isReverse);
-        byte[] prefix = StorageKeys.prefix(partitionKey.bytes());
+        byte[] prefix = StorageKeys.prefix(partitionKey);
         byte[] from = range.from() == null ? null : StorageKeys.prefix(prefix, range.from());
         byte[] before = range.before() == null ? null : StorageKeys.prefix(prefix, range.before());
         if (before != null && before.length == StorageKeys.TRUNCATED_BYTES) {

@@ -250,7 +250,7 @@ public final class Scope {
                 : serverError(failure);
     }
 
-    private static DynamoException serverError(Failure failure) {
+    static DynamoException serverError(Failure failure) {
         String reason =
                 switch (failure) {
                     case Failure.QuorumNotMet missed ->

@@ -33,7 +33,7 @@ final class TruncatedGroup {
                 startKey == null
                         ? null
                         : StorageKeys.fullOrder(
-                                request.keys().getLast().bytesIn(startKey),
+                                StorageKeys.sortKey(request.keys(), startKey),
                                 request.position(startKey));
     }
 
@@ -47,7 +47,7 @@ final class TruncatedGroup {
             page.accept(item);
             return;
         }
-        byte[] sortKey = request.keys().getLast().bytesIn(item);
+        byte[] sortKey = StorageKeys.sortKey(request.keys(), item);
         byte[] place = StorageKeys.fullOrder(sortKey, position);
         if (range.contains(sortKey) && (start == null || order.compare(place, start) > 0)) {
             items.put(place, item);

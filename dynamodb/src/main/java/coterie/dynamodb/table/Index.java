@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * A local or global secondary index.
  *
- * @param keys the partition key, then the sort key if there is one
+ * @param keys the attributes of the partition key, then those of the sort key
  * @param projected the attributes that it shows, or null for all
  * @param isActive false until the backfill has ended
  */
@@ -21,8 +21,12 @@ public record Index(
         boolean isActive) {
     /** Whether the item has valid values for the keys. */
     public boolean covers(Item item) {
-        return keys.getFirst().accepts(item.get(keys.getFirst().name()))
-                && keys.getLast().accepts(item.get(keys.getLast().name()));
+        return keys.stream().allMatch(key -> key.accepts(item.get(key.name())));
+    }
+
+    /** Whether its partition key or its sort key has several attributes. */
+    public boolean isMultiAttribute() {
+        return keys.size() > (keys.getLast().isPartitionKey() ? 1 : 2);
     }
 
     public boolean projects(String attribute) {

@@ -11,7 +11,7 @@ import coterie.dynamodb.value.Item;
 import coterie.dynamodb.value.Scalar;
 import org.jspecify.annotations.Nullable;
 
-/** The partition key or the sort key of a table or index. */
+/** An attribute of the partition key or the sort key of a table or index. */
 public record KeyAttribute(String name, AttributeType type, boolean isPartitionKey) {
     private int maxBytes() {
         return isPartitionKey ? 2_048 : 1_024;

@@ -4,6 +4,7 @@ import static coterie.dynamodb.value.DynamoException.invalidParameter;
 import static coterie.dynamodb.value.DynamoException.validation;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import java.util.Collections;
 import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
@@ -16,6 +17,7 @@ import java.util.Set;
 final class SchemaRules {
     static final int MAX_GLOBAL_INDEXES = 20;
     private static final int MAX_LOCAL_INDEXES = 5;
+    private static final int MAX_KEY_ATTRIBUTES = 4;
     private static final int MAX_PROJECTED_ATTRIBUTES = 100;
 
     private SchemaRules() {}
@@ -26,7 +28,7 @@ final class SchemaRules {
         if (keys.size() > defined.size()) {
             throw validation("Invalid KeySchema: Some index key attribute have no definition");
         }
-        checkKeys(table, defined);
+        checkKeys(table, defined, false);
         if (new HashSet<>(defined).size() < defined.size()) {
             throw validation("Cannot have two attributes with the same name");
         }
@@ -71,7 +73,7 @@ final class SchemaRules {
             }
             for (JsonNode index : table.path(list)) {
                 String name = index.path("IndexName").asText();
-                checkKeys(index, defined);
+                checkKeys(index, defined, list.equals(Table.GLOBAL_INDEXES));
                 if (list.equals(Table.LOCAL_INDEXES)) {
                     checkLocalKeys(name, names(index.path("KeySchema")), keys);
                 }
@@ -91,7 +93,7 @@ final class SchemaRules {
         }
     }
 
-    private static void checkKeys(JsonNode owner, List<String> defined) {
+    private static void checkKeys(JsonNode owner, List<String> defined, boolean isGlobalIndex) {
         List<String> keys = names(owner.path("KeySchema"));
         List<String> kinds = owner.path("KeySchema").findValuesAsText("KeyType");
         if (!defined.containsAll(keys)) {
@@ -101,7 +103,7 @@ final class SchemaRules {
                     keys,
                     defined);
         }
-        if (keys.size() == 2 && keys.getFirst().equals(keys.getLast())) {
+        if (new HashSet<>(keys).size() < keys.size()) {
             throw validation(
                     "Both the Hash Key and the Range Key element in the KeySchema have the same name");
         }
@@ -109,9 +111,28 @@ final class SchemaRules {
             throw validation(
                     "Invalid KeySchema: The first KeySchemaElement is not a HASH key type");
         }
-        if (keys.size() == 2 && !kinds.getLast().equals("RANGE")) {
+        if (isGlobalIndex) {
+            checkGlobalKeys(owner.path("IndexName").asText(), kinds);
+        } else if (keys.size() == 2 && !kinds.getLast().equals("RANGE")) {
             throw validation(
                     "Invalid KeySchema: The second KeySchemaElement is not a RANGE key type");
+        }
+    }
+
+    private static void checkGlobalKeys(String index, List<String> kinds) {
+        if (kinds.subList(0, kinds.lastIndexOf("HASH")).contains("RANGE")) {
+            throw validation(
+                    "Invalid KeySchema: All HASH keys must precede the RANGE keys. Index: {}",
+                    index);
+        }
+        for (String kind : List.of("HASH", "RANGE")) {
+            if (Collections.frequency(kinds, kind) > MAX_KEY_ATTRIBUTES) {
+                throw validation(
+                        "Invalid KeySchema: An index can have at most {} {} keys. Index: {}",
+                        MAX_KEY_ATTRIBUTES,
+                        kind,
+                        index);
+            }
         }
     }
 

@@ -6,6 +6,7 @@ import coterie.storage.binary.Output;
 import java.nio.ByteBuffer;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Base64;
 import java.util.HexFormat;
@@ -56,8 +57,9 @@ public final class StorageKeys {
     /** The position of an item by these keys, which are the table's or an index's. */
     public static byte[] position(
             List<KeyAttribute> keys, List<KeyAttribute> tableKeys, Item item) {
-        byte[] prefix = prefix(keys.getFirst().bytesIn(item));
-        byte[] start = keys.size() == 1 ? prefix : prefix(prefix, keys.getLast().bytesIn(item));
+        byte[] prefix = prefix(partitionKey(keys, item));
+        byte[] start =
+                keys.getLast().isPartitionKey() ? prefix : prefix(prefix, sortKey(keys, item));
         Output primaryKey = new Output(64);
         for (KeyAttribute key : tableKeys) {
             byte[] bytes = key.bytesIn(item);
@@ -68,6 +70,39 @@ public final class StorageKeys {
                 .put(start)
                 .put(sha256(primaryKey.toBytes()), 0, DIGEST_BYTES)
                 .array();
+    }
+
+    public static byte[] partitionKey(List<KeyAttribute> keys, Item item) {
+        return keyBytes(keys, true, item);
+    }
+
+    /** Empty if there is no sort key. */
+    public static byte[] sortKey(List<KeyAttribute> keys, Item item) {
+        return keyBytes(keys, false, item);
+    }
+
+    private static byte[] keyBytes(List<KeyAttribute> keys, boolean isPartitionKey, Item item) {
+        List<byte[]> values = new ArrayList<>(keys.size());
+        for (KeyAttribute key : keys) {
+            if (key.isPartitionKey() == isPartitionKey) {
+                values.add(key.bytesIn(item));
+            }
+        }
+        return values.isEmpty() ? new byte[0] : join(values);
+    }
+
+    /**
+     * Joins the values of a key's attributes so that keys sort by each in turn. All but the last
+     * are terminated.
+     */
+    public static byte[] join(List<byte[]> values) {
+        if (values.size() == 1) {
+            return values.getFirst();
+        }
+        Output out = new Output();
+        values.subList(0, values.size() - 1).forEach(value -> escape(out, value));
+        out.bytes(values.getLast());
+        return out.toBytes();
     }
 
     public static boolean isTruncated(byte[] position) {

@@ -23,7 +23,11 @@ import org.jspecify.annotations.Nullable;
  * {@code TimeToLiveAttribute}.
  */
 public final class Table {
-    static final int FORMAT = 1;
+    private static final int FORMAT_0_3 = 1;
+
+    /** Only for descriptions that version 0.3.0 would misread, so that it rejects them. */
+    private static final int FORMAT_0_4 = 2;
+
     static final String GLOBAL_INDEXES = "GlobalSecondaryIndexes";
     static final String LOCAL_INDEXES = "LocalSecondaryIndexes";
 
@@ -33,20 +37,18 @@ public final class Table {
     private final List<Index> indexes = new ArrayList<>();
 
     Table(ObjectNode stored) {
-        if (stored.path("Format").asInt() != FORMAT) {
-            throw new IllegalStateException(
-                    "a table description has the unknown format " + stored.path("Format"));
-        }
         this.stored = stored;
         this.bucket = StorageKeys.bucket(id());
         this.keys = keysOf(description());
         description().path(GLOBAL_INDEXES).forEach(index -> indexes.add(indexOf(index, true)));
         description().path(LOCAL_INDEXES).forEach(index -> indexes.add(indexOf(index, false)));
+        stored.put("Format", newFeature() == null ? FORMAT_0_3 : FORMAT_0_4);
     }
 
     private List<KeyAttribute> keysOf(JsonNode owner) {
         List<KeyAttribute> found = new ArrayList<>();
-        for (String name : owner.path("KeySchema").findValuesAsText("AttributeName")) {
+        for (JsonNode element : owner.path("KeySchema")) {
+            String name = element.path("AttributeName").asText();
             for (JsonNode definition : description().path("AttributeDefinitions")) {
                 if (definition.path("AttributeName").asText().equals(name)) {
                     found.add(
@@ -54,7 +56,7 @@ public final class Table {
                                     name,
                                     AttributeType.valueOf(
                                             definition.path("AttributeType").asText()),
-                                    found.isEmpty()));
+                                    element.path("KeyType").asText().equals("HASH")));
                 }
             }
         }
@@ -78,7 +80,19 @@ public final class Table {
     }
 
     public static Table decode(byte[] bytes) {
-        return new Table(DynamoJson.parse(bytes));
+        ObjectNode stored = DynamoJson.parse(bytes);
+        int format = stored.path("Format").asInt();
+        if (format != FORMAT_0_3 && format != FORMAT_0_4) {
+            throw new IllegalStateException("a table description has the unknown format " + format);
+        }
+        return new Table(stored);
+    }
+
+    /** Names a feature of this table that version 0.3.0 lacks, if there is one. */
+    public @Nullable String newFeature() {
+        return indexes.stream().anyMatch(Index::isMultiAttribute)
+                ? "an index key of several attributes"
+                : null;
     }
 
     public byte[] encode() {

@@ -29,8 +29,7 @@ public final class TableChanges {
     public static Table create(
             String name, JsonNode request, long nowMillis, RandomGenerator random) {
         long id = random.nextLong();
-        ObjectNode stored =
-                DynamoJson.object().put("Format", Table.FORMAT).put("Revision", 1).put("Id", id);
+        ObjectNode stored = DynamoJson.object().put("Revision", 1).put("Id", id);
         ObjectNode table =
                 stored.putObject("Table")
                         .put("TableName", name)

@@ -1,0 +1,188 @@
+package coterie.dynamodb;
+
+import static coterie.dynamodb.Requests.json;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.dynamodb.table.TableChanges;
+import coterie.dynamodb.value.DynamoJson;
+import coterie.replication.agreed.ClusterVersion;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.function.BiPredicate;
+import java.util.function.Function;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/** Global indexes whose partition key or sort key has several attributes. */
+class MultiAttributeIndexTest {
+    /** In order. They are prefixes of each other, contain the terminator, or get truncated. */
+    private static final List<String> VALUES = List.of("\0", "a", "a\0", "a".repeat(400), "b");
+
+    private final IdealCluster cluster = new IdealCluster();
+
+    MultiAttributeIndexTest() {
+        cluster.ok("CreateTable", Requests.table("tbl"));
+    }
+
+    /** Each letter is an attribute, and capitals belong to the partition key. */
+    private ObjectNode addIndex(String letters) {
+        ObjectNode request = Requests.addIndex("tbl", "all");
+        ArrayNode definitions = request.putArray("AttributeDefinitions");
+        ArrayNode schema =
+                request.withObject("/GlobalSecondaryIndexUpdates/0/Create").putArray("KeySchema");
+        for (char letter : letters.toCharArray()) {
+            definitions.add(Requests.definition(String.valueOf(letter), "S"));
+            schema.add(
+                    json(
+                            "{AttributeName:'$', KeyType:'$'}",
+                            letter,
+                            Character.isUpperCase(letter) ? "HASH" : "RANGE"));
+        }
+        return cluster.call("UpdateTable", request);
+    }
+
+    private JsonNode put(String... values) {
+        ObjectNode item = DynamoJson.object();
+        item.putObject("id").put("S", String.join("/", values));
+        for (int i = 0; i < values.length; i++) {
+            item.putObject("ABxyz".substring(i, i + 1)).put("S", values[i]);
+        }
+        cluster.ok("PutItem", json("{TableName:'tbl', Item:$}", item));
+        return item;
+    }
+
+    private static ObjectNode query(String condition, String value) {
+        ObjectNode query =
+                json(
+                        "{TableName:'tbl', IndexName:'by-all', Limit:7, KeyConditionExpression:'$'}",
+                        condition);
+        ObjectNode values = query.putObject("ExpressionAttributeValues");
+        values.putObject(":p").put("S", "pp");
+        if (condition.contains(":v")) {
+            values.putObject(":v").put("S", value);
+        }
+        return query;
+    }
+
+    private void assertFinds(String condition, String value, List<JsonNode> expected) {
+        ObjectNode query = query(condition, value);
+        assertThat(cluster.items("Query", query)).as(condition).isEqualTo(expected);
+        assertThat(cluster.items("Query", query.put("ScanIndexForward", false)))
+                .isEqualTo(expected.reversed());
+    }
+
+    @Test
+    void everyConditionSelectsItsItemsInOrder() {
+        List<JsonNode> all = new ArrayList<>();
+        for (String x : VALUES) {
+            for (String y : VALUES) {
+                VALUES.forEach(z -> all.add(put("pp", "pp", x, y, z)));
+            }
+        }
+        assertThat(Requests.error(addIndex("ABxyz"))).isEmpty();
+        put("p", "ppp", "a", "a", "a");
+        put("pp", "pp", "a");
+        cluster.time.pass(60_000);
+        Map<String, BiPredicate<String, String>> operators =
+                Map.of(
+                        "# = :v",
+                        String::equals,
+                        "begins_with(#, :v)",
+                        String::startsWith,
+                        "# BETWEEN :v AND :p",
+                        (a, b) -> a.compareTo(b) >= 0,
+                        "# < :v",
+                        (a, b) -> a.compareTo(b) < 0,
+                        "# <= :v",
+                        (a, b) -> a.compareTo(b) <= 0,
+                        "# > :v",
+                        (a, b) -> a.compareTo(b) > 0,
+                        "# >= :v",
+                        (a, b) -> a.compareTo(b) >= 0);
+        assertFinds("A = :p AND B = :p", "", all);
+        for (String value : VALUES) {
+            StringBuilder equalities = new StringBuilder("B = :p AND A = :p AND ");
+            List<JsonNode> left = new ArrayList<>(all);
+            for (String name : List.of("x", "y", "z")) {
+                Function<JsonNode, String> text = item -> item.path(name).path("S").asText();
+                operators.forEach((term, holds) ->
+                        assertFinds(
+                                equalities + term.replace("#", name),
+                                value,
+                                left.stream()
+                                        .filter(item -> holds.test(text.apply(item), value))
+                                        .toList()));
+                equalities.append(name).append(" = :v AND ");
+                left.removeIf(item -> !text.apply(item).equals(value));
+            }
+        }
+    }
+
+    @Test
+    void anItemNeedsEveryKeyAttributeToBeIndexed() {
+        addIndex("ABx");
+        cluster.time.pass(20_000);
+        assertFinds("A = :p AND B = :p", "", List.of(put("pp", "pp", "a")));
+        cluster.ok(
+                "UpdateItem",
+                json("{TableName:'tbl', Key:{id:{S:'pp/pp/a'}}, UpdateExpression:'REMOVE B'}"));
+        assertFinds("A = :p AND B = :p", "", List.of());
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "A = :p, element: B",
+        "A = :p AND B > :p, not supported",
+        "A = :p AND B = :p AND y = :p, element: x",
+        "A = :p AND B = :p AND x > :p AND y = :p, x needs an equality",
+        "A = :p AND B = :p AND id = :p, element: x"
+    })
+    void conditionsMustFollowTheOrderOfTheKey(String condition, String message) {
+        addIndex("ABxyz");
+        cluster.time.pass(20_000);
+        assertThat(cluster.call("Query", query(condition, "")).toString())
+                .contains("ValidationException", message);
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "ABCDwxyz, CREATING",
+        "AB, CREATING",
+        "ABCDE, at most 4 HASH",
+        "Avwxyz, at most 4 RANGE",
+        "AxB, must precede",
+        "ABA, same name"
+    })
+    void aKeyHasUpToFourAttributes(String letters, String response) {
+        assertThat(addIndex(letters).toString()).contains(response);
+    }
+
+    @Test
+    void theIndexWaitsUntilTheUpgradeIsFinal() {
+        cluster.version = ClusterVersion.V0_3;
+        assertThat(addIndex("AB").toString()).contains("several attributes", "upgrade.hold");
+        assertThat(addIndex("Axy").toString()).contains("several attributes", "upgrade.hold");
+        assertThat(Requests.error(addIndex("Ax"))).isEmpty();
+    }
+
+    @Test
+    void onlyItsTableHasTheNewFormat() {
+        ObjectNode request = Requests.table("tbl", "g");
+        assertThat(storedFormat(request)).isEqualTo(1);
+        request.withArray("/GlobalSecondaryIndexes/0/KeySchema").add(request.at("/KeySchema/0"));
+        assertThat(storedFormat(request)).isEqualTo(2);
+    }
+
+    private static int storedFormat(JsonNode request) {
+        return DynamoJson.parse(
+                        TableChanges.create("tbl", request, 0, new SplittableRandom(1)).encode())
+                .path("Format")
+                .asInt();
+    }
+}
