@@ -40,7 +40,16 @@ final class TableOperations {
 
     static CompletableFuture<ObjectNode> describe(Invocation call) {
         return read(call, call.tableName())
+                .thenCompose(table -> withCounts(call, table))
                 .thenApply(table -> response("Table", table.description()));
+    }
+
+    private static CompletableFuture<Table> withCounts(Invocation call, Table table) {
+        return call.store()
+                .counter()
+                .refresh(call.scope(), table)
+                .thenCompose(
+                        isCounted -> isCounted ? read(call, table.name()) : completedFuture(table));
     }
 
     static CompletableFuture<ObjectNode> update(Invocation call) {

@@ -171,6 +171,33 @@ public final class Catalog {
         return change(scope, name, edit, List.of(), 0);
     }
 
+    /**
+     * Edits statistics without a transaction, whose lock could delay requests for items. Returns
+     * false if the table is gone or does not meet the condition.
+     */
+    CompletableFuture<Boolean> annotate(
+            Scope scope, Table table, Predicate<Table> condition, UnaryOperator<Table> edit) {
+        Key key = keyOf(table.name());
+        return scope.read(key)
+                .thenCompose(read -> {
+                    Table old = read.map(Catalog::decode).orElse(null);
+                    if (old == null
+                            || old.id() != table.id()
+                            || old.isDeleting()
+                            || !condition.test(old)) {
+                        return completedFuture(false);
+                    }
+                    return scope.write(
+                                    key,
+                                    new Condition.Unchanged(read.orElseThrow().version()),
+                                    encode(edit.apply(old)))
+                            .thenCompose(isWritten ->
+                                    isWritten
+                                            ? completedFuture(true)
+                                            : annotate(scope, table, condition, edit));
+                });
+    }
+
     /** Activates the indexes that a job has filled, unless the job has been replaced meanwhile. */
     CompletableFuture<Changed> finish(Scope scope, Job job, Condition isCurrent) {
         return change(

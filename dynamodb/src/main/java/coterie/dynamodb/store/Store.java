@@ -12,23 +12,27 @@ public final class Store {
     private final TransactionQueue transactions;
     private final EntryCollector collector;
     private final List<ItemWriter> writers;
+    private final ItemCounter counter;
 
-    private Store(Loop loop, EntryCollector collector, List<ItemWriter> writers) {
+    private Store(
+            Loop loop, EntryCollector collector, List<ItemWriter> writers, ItemCounter counter) {
         this.loop = loop;
         this.catalog = new Catalog(loop);
         this.transactions = new TransactionQueue(loop);
         this.collector = collector;
         this.writers = writers;
+        this.counter = counter;
     }
 
     /** One store for each loop of a node. */
     public static List<Store> on(List<Loop> loops) {
         List<ItemWriter> writers = new ArrayList<>();
         List<Store> stores = new ArrayList<>();
+        ItemCounter counter = new ItemCounter(loops.getFirst());
         for (Loop loop : loops) {
             EntryCollector collector = new EntryCollector(loop, loops.size());
             writers.add(new ItemWriter(loop, collector));
-            stores.add(new Store(loop, collector, writers));
+            stores.add(new Store(loop, collector, writers, counter));
         }
         return stores;
     }
@@ -39,6 +43,10 @@ public final class Store {
 
     public Catalog catalog() {
         return catalog;
+    }
+
+    public ItemCounter counter() {
+        return counter;
     }
 
     /** Changes one item, through the node's only queue for it. */

@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * An immutable table description.
  *
  * <p>It is stored as a JSON object. {@code Table} is what {@code DescribeTable} returns. The other
- * fields are {@code Format}, {@code Revision}, {@code Id}, {@code IndexIds}, {@code Tags} and
- * {@code TimeToLiveAttribute}.
+ * fields are {@code Format}, {@code Revision}, {@code Id}, {@code IndexIds}, {@code Tags}, {@code
+ * NextCount} and {@code TimeToLiveAttribute}.
  */
 public final class Table {
     private static final int FORMAT_0_3 = 1;
@@ -130,6 +130,15 @@ public final class Table {
 
     public @Nullable String timeToLiveAttribute() {
         return stored.path("TimeToLiveAttribute").textValue();
+    }
+
+    /** The wall-clock time before which no node starts to count the items. */
+    public long nextCountMillis() {
+        return stored.path("NextCount").asLong();
+    }
+
+    public Table withNextCount(long millis) {
+        return edited(copy -> copy.put("NextCount", millis));
     }
 
     public JsonNode tags() {

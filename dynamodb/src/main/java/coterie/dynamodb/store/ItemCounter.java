@@ -1,0 +1,171 @@
+package coterie.dynamodb.store;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+
+import coterie.dynamodb.table.Index;
+import coterie.dynamodb.table.ItemTotals;
+import coterie.dynamodb.table.StorageKeys;
+import coterie.dynamodb.table.Table;
+import coterie.replication.api.RangeOutcome;
+import coterie.storage.KeyRange;
+import java.util.HashSet;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts a table's items when a client asks for its description, within the background budget.
+ *
+ * <p>The description holds the result and the time of the next count, so the nodes share both. A
+ * long count keeps postponing that time, as a lease. Wrong clocks can only cause early or late
+ * counts.
+ */
+public final class ItemCounter {
+    private static final int MAX_RUNNING = 4;
+    private static final int MAX_CONSECUTIVE_FAILURES = 10;
+    private static final int PAGE_KEYS = 256;
+    private static final int PAGE_BYTES = 256 << 10;
+
+    /** About what an item costs to read besides its bytes. */
+    private static final int ITEM_COST_BYTES = 512;
+
+    /** How long a request waits, which is enough for a small table. */
+    private static final long WAIT_NANOS = 500 * Loop.MILLI;
+
+    private static final long LEASE_MILLIS = 60_000;
+
+    /** A result is kept this many times as long as it took, but at most as long as in DynamoDB. */
+    private static final int AGE_FACTOR = 50;
+
+    private static final long MAX_AGE_MILLIS = 6 * 3_600_000;
+
+    private final Loop loop;
+    private final Catalog catalog;
+    private final Set<Long> running = new HashSet<>();
+
+    /** The loop must be the first, which owns the budget. */
+    ItemCounter(Loop loop) {
+        this.loop = loop;
+        this.catalog = new Catalog(loop);
+    }
+
+    /**
+     * Starts a count if one is due, and waits briefly for it. Returns whether the description is
+     * worth reading again. Any loop may call it.
+     */
+    public CompletableFuture<Boolean> refresh(Scope scope, Table table) {
+        long dueInMillis = table.nextCountMillis() - scope.loop.environment().wallMillis();
+        // Tools poll during a backfill, which needs the budget more.
+        if (table.isDeleting()
+                || !table.indexes().stream().allMatch(Index::isActive)
+                || scope.isLate()
+                || (dueInMillis > 0 && dueInMillis < 2 * MAX_AGE_MILLIS)) {
+            return completedFuture(false);
+        }
+        CompletableFuture<Boolean> result = new CompletableFuture<>();
+        scope.loop.environment().after(WAIT_NANOS, () -> result.complete(false));
+        loop.post(() ->
+                Futures.detach(count(table).thenAcceptAsync(result::complete, scope.loop::post)));
+        return result;
+    }
+
+    private CompletableFuture<Boolean> count(Table table) {
+        if (running.size() == MAX_RUNNING || !running.add(table.id())) {
+            return completedFuture(false);
+        }
+        Count count = new Count(table);
+        count.advance(0);
+        return count.isSaved.whenComplete((_, _) -> running.remove(table.id()));
+    }
+
+    private final class Count {
+        private final CompletableFuture<Boolean> isSaved = new CompletableFuture<>();
+        private final Table table;
+        private final ItemTotals totals;
+        private final long startNanos = loop.nanos();
+        private long renewalNanos = startNanos + WAIT_NANOS;
+        private long leaseMillis;
+        private @Nullable KeyRange rest;
+
+        Count(Table table) {
+            this.table = table;
+            this.totals = new ItemTotals(table);
+            this.leaseMillis = table.nextCountMillis();
+            this.rest = RangePages.ofPartition(StorageKeys.bucket(table.id()), 0, null);
+        }
+
+        /** Steps are not chained, so that a large table does not accumulate futures. */
+        void advance(int failures) {
+            if (failures == MAX_CONSECUTIVE_FAILURES) {
+                isSaved.complete(false);
+            }
+            if (!isSaved.isDone()) {
+                Futures.detach(
+                        step(new Scope(loop))
+                                .whenComplete((_, failure) -> {
+                                    if (failure == null) {
+                                        advance(0);
+                                    } else {
+                                        loop.environment()
+                                                .after(Loop.SECOND, () -> advance(failures + 1));
+                                    }
+                                }));
+            }
+        }
+
+        private CompletableFuture<Void> step(Scope scope) {
+            long now = loop.environment().wallMillis();
+            if (rest == null) {
+                long age =
+                        Math.min(
+                                MAX_AGE_MILLIS,
+                                AGE_FACTOR * (loop.nanos() - startNanos) / Loop.MILLI);
+                return catalog.annotate(
+                                scope,
+                                table,
+                                this::holdsLease,
+                                old -> totals.describe(old).withNextCount(now + age))
+                        .thenAccept(isSaved::complete);
+            }
+            return loop.nanos() - renewalNanos >= 0
+                    ? renewLease(scope, now + LEASE_MILLIS)
+                    : read(
+                            new RangePages(scope, rest, loop.cluster.partitioner().partitions()),
+                            loop.nanos());
+        }
+
+        private boolean holdsLease(Table current) {
+            return current.nextCountMillis() == leaseMillis;
+        }
+
+        private CompletableFuture<Void> renewLease(Scope scope, long untilMillis) {
+            return catalog.annotate(
+                            scope, table, this::holdsLease, old -> old.withNextCount(untilMillis))
+                    .thenAccept(isRenewed -> {
+                        leaseMillis = untilMillis;
+                        renewalNanos = loop.nanos() + LEASE_MILLIS / 3 * Loop.MILLI;
+                        if (!isRenewed) {
+                            isSaved.complete(false);
+                        }
+                    });
+        }
+
+        /** Reads pages for a part of their scope's timeout. */
+        private CompletableFuture<Void> read(RangePages pages, long sinceNanos) {
+            return pages.next(PAGE_KEYS, PAGE_BYTES)
+                    .thenCompose(entries -> {
+                        long cost = 0;
+                        for (RangeOutcome.Entry entry : entries) {
+                            totals.add(StoredItem.of(entry.strong()).item());
+                            cost += ITEM_COST_BYTES + entry.sizeBytes();
+                        }
+                        rest = pages.rest();
+                        return loop.delay(loop.cluster.backgroundBudget().spend(cost));
+                    })
+                    .thenCompose(_ ->
+                            rest != null && loop.nanos() - sinceNanos < Loop.SECOND
+                                    ? read(pages, sinceNanos)
+                                    : Futures.done());
+        }
+    }
+}

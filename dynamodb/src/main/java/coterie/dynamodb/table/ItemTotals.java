@@ -1,0 +1,60 @@
+package coterie.dynamodb.table;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.dynamodb.value.Item;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** Adds up the number and size of the items in a table and in each of its indexes. */
+public final class ItemTotals {
+    private final Total inTable = new Total();
+    private final Map<Long, Total> byIndexId = new HashMap<>();
+    private final List<Index> indexes;
+
+    private static final class Total {
+        private long items;
+        private long bytes;
+
+        void add(Item item) {
+            items++;
+            bytes += item.sizeBytes();
+        }
+
+        void describe(JsonNode description, String sizeField) {
+            ((ObjectNode) description).put("ItemCount", items).put(sizeField, bytes);
+        }
+    }
+
+    public ItemTotals(Table table) {
+        this.indexes = table.indexes();
+    }
+
+    public void add(Item item) {
+        inTable.add(item);
+        for (Index index : indexes) {
+            if (index.covers(item)) {
+                ofIndex(index.id()).add(index.project(item));
+            }
+        }
+    }
+
+    private Total ofIndex(long id) {
+        return byIndexId.computeIfAbsent(id, _ -> new Total());
+    }
+
+    /** Puts the totals into a later revision of the description. */
+    public Table describe(Table current) {
+        return current.edited(stored -> {
+            inTable.describe(stored.path("Table"), "TableSizeBytes");
+            for (String list : List.of(Table.GLOBAL_INDEXES, Table.LOCAL_INDEXES)) {
+                for (JsonNode index : stored.path("Table").path(list)) {
+                    long id =
+                            stored.path("IndexIds").path(index.path("IndexName").asText()).asLong();
+                    ofIndex(id).describe(index, "IndexSizeBytes");
+                }
+            }
+        });
+    }
+}
