@@ -86,8 +86,10 @@ final class DevCommand implements Subcommand {
                             + MAX_PORT);
         }
         SettingSources sources = options.sources();
-        if (!sources.has(Setting.LOCAL_HOSTS)) {
-            sources.flag(Setting.LOCAL_HOSTS, "true");
+        for (Setting setting : List.of(Setting.LOCAL_HOSTS, Setting.DYNAMODB_ECHO_OPTIONS)) {
+            if (!sources.has(setting)) {
+                sources.flag(setting, "true");
+            }
         }
         Settings settings = Settings.from(sources);
         Logging.follow(settings.telemetry());

@@ -9,6 +9,7 @@ import coterie.dynamodb.store.JobRunner;
 import coterie.dynamodb.store.Loop;
 import coterie.dynamodb.store.Scope;
 import coterie.dynamodb.store.Store;
+import coterie.dynamodb.table.EchoedOptions;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.replication.Node;
 import coterie.replication.shard.ShardParts;
@@ -29,9 +30,10 @@ public final class DynamoDb {
     private static final int LARGE_BODY_BYTES = 1 << 20;
 
     private final List<Store> stores;
+    private final EchoedOptions options;
     private final AtomicInteger requests = new AtomicInteger();
 
-    public DynamoDb(Node node, List<ShardParts> shards) {
+    public DynamoDb(Node node, List<ShardParts> shards, boolean echoesOptions) {
         this(
                 shards.stream()
                         .map(shard ->
@@ -40,10 +42,12 @@ public final class DynamoDb {
                                         shard.environment(),
                                         shard.mailbox(),
                                         shards.size()))
-                        .toList());
+                        .toList(),
+                echoesOptions);
     }
 
-    DynamoDb(List<Loop> loops) {
+    DynamoDb(List<Loop> loops, boolean echoesOptions) {
+        this.options = new EchoedOptions(echoesOptions);
         this.stores = Store.on(loops);
     }
 
@@ -82,8 +86,7 @@ public final class DynamoDb {
                                         })));
     }
 
-    private static CompletableFuture<ObjectNode> run(
-            DynamoRequest request, Store store, Scope scope) {
+    private CompletableFuture<ObjectNode> run(DynamoRequest request, Store store, Scope scope) {
         Operations.Operation operation = Operations.of(request.target());
         scope.hold(request.body().length);
         RequestParser.Parsed parsed = RequestParser.parse(request.body(), operation.shape());
@@ -95,6 +98,7 @@ public final class DynamoDb {
                                 parsed.parameters(),
                                 store,
                                 scope,
+                                options,
                                 request.host(),
                                 request.caller(),
                                 request.isAllowed()));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.DynamoJson;
+import coterie.replication.agreed.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -19,21 +20,26 @@ class ApiExamplesTest {
     /**
      * A request is an operation and its JSON, and succeeds unless a later line says otherwise.
      * {@code = JSON} is the whole response, {@code /POINTER JSON} a part, and {@code ! NAME TEXT}
-     * an error with that text in its message.
+     * an error with that text in its message. {@code node N} selects the node for the next
+     * requests.
      */
     @ParameterizedTest
-    @ValueSource(strings = {"items", "indexes", "transactions", "tables"})
+    @ValueSource(strings = {"items", "indexes", "transactions", "tables", "options"})
     void responsesAreAsDocumented(String name) throws IOException {
         IdealCluster cluster = new IdealCluster();
         List<String> lines =
                 Files.readAllLines(Path.of("src/test/resources/examples", name + ".txt"));
         ObjectNode response = DynamoJson.object();
+        int node = 0;
         for (int i = 0; i < lines.size(); i++) {
             String[] words = lines.get(i).split(" ", 2);
             String place = name + ".txt:" + (i + 1) + " after " + response;
             switch (words[0].startsWith("/") ? "/" : words[0]) {
                 case "", "#" -> {}
+                case "node" -> node = Integer.parseInt(words[1]);
+                case "version" -> cluster.version = ClusterVersion.valueOf(words[1]);
                 case "wait" -> cluster.time.pass(1_000 * Long.parseLong(words[1]));
+                case "lacks" -> assertThat(response.findValues(words[1])).as(place).isEmpty();
                 case "=" -> assertThat(response).as(place).isEqualTo(Requests.json(words[1]));
                 case "/" ->
                         assertThat(response.at(words[0]))
@@ -47,7 +53,7 @@ class ApiExamplesTest {
                                 .as(place)
                                 .contains(words[1].split(" ", 2));
                 default -> {
-                    response = cluster.call(words[0], Requests.json(words[1]));
+                    response = cluster.start(node, words[0], Requests.json(words[1])).get();
                     if (i + 1 == lines.size() || !lines.get(i + 1).startsWith("!")) {
                         assertThat(Requests.error(response))
                                 .as("%s: %s", lines.get(i), response)

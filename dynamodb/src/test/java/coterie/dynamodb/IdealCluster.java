@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 
 /**
  * Three nodes of two loops each on {@link IdealKeys}. Node 0 is the nearest to the keys, and nodes
- * 0 and 1 both run the jobs.
+ * 0 and 1 both run the jobs. Only node 2 has {@code dynamodb.echo-options}.
  */
 final class IdealCluster {
     final VirtualTime time = new VirtualTime();
@@ -52,7 +52,8 @@ final class IdealCluster {
                     new DynamoDb(
                             Stream.generate(() -> new Loop(cluster, environment, environment, 2))
                                     .limit(2)
-                                    .toList()));
+                                    .toList(),
+                            node == 2));
             nodes.getLast().start();
         }
     }

@@ -278,6 +278,12 @@ public enum Setting {
             Topic.OPERATION,
             Range.numbers(0, 100).withDefault("1"),
             "the percentage of requests without a traceparent that are traced"),
+    DYNAMODB_ECHO_OPTIONS(
+            "dynamodb.echo-options",
+            Topic.OPERATION,
+            Range.OFF,
+            "whether to accept and echo the encryption and recovery options of DynamoDB tables,"
+                    + " which have no effect; true for dev"),
     UPGRADE_HOLD(
             "upgrade.hold",
             Topic.OPERATION,

@@ -43,6 +43,7 @@ public record Settings(
         OptionalLong backgroundBytesPerSecond,
         SecuritySettings security,
         TelemetrySettings telemetry,
+        boolean echoesTableOptions,
         boolean holdsUpgrade) {
 
     private static final long SIBLINGS_SIZE_FACTOR = 10;
@@ -157,6 +158,7 @@ public record Settings(
                 values.bytesOrAuto(Setting.BACKGROUND_BUDGET),
                 SecuritySettings.read(values),
                 telemetry(values),
+                values.isTrue(Setting.DYNAMODB_ECHO_OPTIONS),
                 values.isTrue(Setting.UPGRADE_HOLD));
     }
 

@@ -118,7 +118,7 @@ public final class Server {
         this.wires = host.wires();
         List<ShardParts> shards = shardParts(registry);
         this.node = node(shards);
-        this.dynamoDb = new DynamoDb(node, shards);
+        this.dynamoDb = new DynamoDb(node, shards, settings.echoesTableOptions());
         this.disks = metadataLog.diskRegistry(settings.strongCopies());
         this.admission = new JoinHandler(clusterId, node, node, metadataLog::present);
         this.farewells =

@@ -7,6 +7,7 @@ import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.store.Futures;
 import coterie.dynamodb.store.Scope;
 import coterie.dynamodb.store.Store;
+import coterie.dynamodb.table.EchoedOptions;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
@@ -29,6 +30,7 @@ public record Invocation(
         JsonNode request,
         Store store,
         Scope scope,
+        EchoedOptions options,
         String host,
         String caller,
         BiPredicate<Role, String> isAllowed) {

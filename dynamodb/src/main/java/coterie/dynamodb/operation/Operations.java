@@ -11,6 +11,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** The supported operations. */
 public final class Operations {
@@ -22,7 +23,7 @@ public final class Operations {
             Shape.Struct shape,
             Function<Invocation, CompletableFuture<ObjectNode>> handler) {}
 
-    public static final List<Operation> ALL =
+    private static final List<Operation> IMPLEMENTED =
             List.of(
                     new Operation("GetItem", Shapes.GET_ITEM, ItemOperations::get),
                     new Operation(
@@ -82,9 +83,16 @@ public final class Operations {
                             Shapes.TABLE,
                             TableOperations::describeContinuousBackups),
                     new Operation(
+                            "UpdateContinuousBackups",
+                            Shapes.UPDATE_CONTINUOUS_BACKUPS,
+                            TableOperations::updateContinuousBackups),
+                    new Operation(
                             "DescribeEndpoints", Shapes.NONE, TableOperations::describeEndpoints),
                     new Operation(
                             "DescribeLimits", Shapes.NONE, _ -> TableOperations.describeLimits()));
+
+    public static final List<Operation> ALL =
+            Stream.concat(IMPLEMENTED.stream(), AbsentFeatures.operations()).toList();
 
     private static final Map<String, Operation> BY_TARGET =
             ALL.stream()

@@ -8,6 +8,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.request.Parameters;
 import coterie.dynamodb.store.Catalog;
+import coterie.dynamodb.store.Futures;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.table.TableChanges;
 import coterie.dynamodb.value.DynamoException;
@@ -26,22 +27,23 @@ final class TableOperations {
 
     static CompletableFuture<ObjectNode> create(Invocation call) {
         Environment environment = call.store().loop().environment();
-        Table table =
+        Table plain =
                 TableChanges.create(
                         call.authorize(Role.ADMIN, call.tableName()),
                         call.request(),
                         environment.wallMillis(),
                         environment.random());
+        Table table = call.options().setEncryption(plain, call.request());
         return call.store()
                 .catalog()
                 .create(call.scope(), table)
-                .thenApply(_ -> response("TableDescription", table.description()));
+                .thenApply(_ -> response("TableDescription", description(call, table)));
     }
 
     static CompletableFuture<ObjectNode> describe(Invocation call) {
         return read(call, call.tableName())
                 .thenCompose(table -> withCounts(call, table))
-                .thenApply(table -> response("Table", table.description()));
+                .thenApply(table -> response("Table", description(call, table)));
     }
 
     private static CompletableFuture<Table> withCounts(Invocation call, Table table) {
@@ -55,26 +57,26 @@ final class TableOperations {
     static CompletableFuture<ObjectNode> update(Invocation call) {
         Environment environment = call.store().loop().environment();
         TableChanges.checkUpdate(call.request());
-        return change(
-                        call,
-                        call.tableName(),
-                        table ->
-                                TableChanges.update(
-                                        table,
-                                        call.request(),
-                                        environment.wallMillis(),
-                                        environment.random()))
-                .thenApply(changed ->
-                        response(
-                                "TableDescription",
-                                TableChanges.describe(changed.before(), changed.after())));
+        UnaryOperator<Table> edit =
+                table ->
+                        TableChanges.update(
+                                call.options().setEncryption(table, call.request()),
+                                call.request(),
+                                environment.wallMillis(),
+                                environment.random());
+        return change(call, call.tableName(), edit)
+                .thenApply(changed -> {
+                    JsonNode shown = TableChanges.describe(changed.before(), changed.after());
+                    return response(
+                            "TableDescription", call.options().describe(changed.after(), shown));
+                });
     }
 
     static CompletableFuture<ObjectNode> delete(Invocation call) {
         return call.store()
                 .catalog()
                 .delete(call.scope(), call.authorize(Role.ADMIN, call.tableName()))
-                .thenApply(table -> response("TableDescription", table.description()));
+                .thenApply(table -> response("TableDescription", description(call, table)));
     }
 
     static CompletableFuture<ObjectNode> list(Invocation call) {
@@ -154,20 +156,27 @@ final class TableOperations {
     }
 
     static CompletableFuture<ObjectNode> describeContinuousBackups(Invocation call) {
-        String name = call.authorize(Role.READ, call.tableName());
-        return call.store()
-                .catalog()
-                .read(call.scope(), name)
-                .thenApply(table -> {
-                    if (table.isEmpty()) {
-                        throw new DynamoException(
-                                ErrorType.TABLE_NOT_FOUND, "Table not found: " + name);
-                    }
-                    ObjectNode status =
-                            DynamoJson.object().put("ContinuousBackupsStatus", "DISABLED");
-                    status.putObject("PointInTimeRecoveryDescription")
-                            .put("PointInTimeRecoveryStatus", "DISABLED");
-                    return response("ContinuousBackupsDescription", status);
+        return backups(call, read(call, call.tableName()));
+    }
+
+    static CompletableFuture<ObjectNode> updateContinuousBackups(Invocation call) {
+        UnaryOperator<Table> edit = table -> call.options().setRecovery(table, call.request());
+        return backups(
+                call, change(call, call.tableName(), edit).thenApply(Catalog.Changed::after));
+    }
+
+    /** The operations on backups have their own error for a missing table. */
+    private static CompletableFuture<ObjectNode> backups(
+            Invocation call, CompletableFuture<Table> table) {
+        return table.thenApply(call.options()::describeBackups)
+                .thenApply(backups -> response("ContinuousBackupsDescription", backups))
+                .exceptionally(failure -> {
+                    DynamoException error = Futures.asError(failure);
+                    throw error.type() == ErrorType.RESOURCE_NOT_FOUND
+                            ? new DynamoException(
+                                    ErrorType.TABLE_NOT_FOUND,
+                                    "Table not found: " + Parameters.tableName(call.tableName()))
+                            : error;
                 });
     }
 
@@ -192,7 +201,11 @@ final class TableOperations {
                         .put("TableMaxWriteCapacityUnits", 40_000));
     }
 
-    private static String arn(Invocation call) {
+    private static JsonNode description(Invocation call, Table table) {
+        return call.options().describe(table, table.description());
+    }
+
+    static String arn(Invocation call) {
         String arn = call.request().path("ResourceArn").asText();
         if (Parameters.tableName(arn).equals(arn)) {
             throw validation("Invalid TableArn: Invalid ResourceArn provided as input {}", arn);
@@ -200,7 +213,7 @@ final class TableOperations {
         return arn;
     }
 
-    private static CompletableFuture<Table> read(Invocation call, String nameOrArn) {
+    static CompletableFuture<Table> read(Invocation call, String nameOrArn) {
         String name = call.authorize(Role.READ, nameOrArn);
         return call.store()
                 .catalog()

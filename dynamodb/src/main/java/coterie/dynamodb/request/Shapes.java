@@ -162,7 +162,11 @@ public final class Shapes {
                     .optional(
                             "StreamSpecification",
                             required("StreamEnabled", BOOLEAN).optional("StreamViewType", TEXT))
-                    .optional("SSESpecification", optional("Enabled", BOOLEAN));
+                    .optional(
+                            "SSESpecification",
+                            optional("Enabled", BOOLEAN)
+                                    .optional("SSEType", choice("AES256 KMS"))
+                                    .optional("KMSMasterKeyId", new Text(0, 2_048)));
 
     public static final Struct CREATE_TABLE =
             required("AttributeDefinitions", DEFINITIONS)
@@ -188,6 +192,37 @@ public final class Shapes {
     public static final Struct RESOURCE = required("ResourceArn", new Text(1, 1_283));
     public static final Struct TAG_RESOURCE = RESOURCE.required("Tags", TAGS);
     public static final Struct UNTAG_RESOURCE = RESOURCE.required("TagKeys", list(TAG_KEY));
+
+    public static final Struct UPDATE_CONTINUOUS_BACKUPS =
+            TABLE.required(
+                    "PointInTimeRecoverySpecification",
+                    required("PointInTimeRecoveryEnabled", BOOLEAN)
+                            .optional("RecoveryPeriodInDays", new Integral(1, 35)));
+
+    private static final Shape NUMBER = new Integral(0, Long.MAX_VALUE);
+    private static final Struct NEXT = optional("NextToken", TEXT);
+    public static final Struct TABLE_OR_INDEX = TABLE.optional("IndexName", INDEX_NAME);
+    public static final Struct BACKUP = required("BackupArn", TEXT);
+    public static final Struct EXPORT = required("ExportArn", TEXT);
+    public static final Struct IMPORT = required("ImportArn", TEXT);
+    public static final Struct GLOBAL_TABLE = required("GlobalTableName", TABLE_NAME);
+    public static final Struct LIST_BACKUPS =
+            optional("TableName", TABLE_NAME)
+                    .optional("Limit", NUMBER)
+                    .optional("TimeRangeLowerBound", NUMBER)
+                    .optional("TimeRangeUpperBound", NUMBER)
+                    .optional("ExclusiveStartBackupArn", TEXT)
+                    .optional("BackupType", choice("USER SYSTEM AWS_BACKUP ALL"));
+    public static final Struct LIST_EXPORTS =
+            NEXT.optional("TableArn", TEXT).optional("MaxResults", NUMBER);
+    public static final Struct LIST_IMPORTS =
+            NEXT.optional("TableArn", TEXT).optional("PageSize", NUMBER);
+    public static final Struct LIST_INSIGHTS =
+            NEXT.optional("TableName", TABLE_NAME).optional("MaxResults", NUMBER);
+    public static final Struct LIST_GLOBAL_TABLES =
+            optional("ExclusiveStartGlobalTableName", TABLE_NAME)
+                    .optional("Limit", NUMBER)
+                    .optional("RegionName", TEXT);
 
     private Shapes() {}
 

@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>It is stored as a JSON object. {@code Table} is what {@code DescribeTable} returns. The other
  * fields are {@code Format}, {@code Revision}, {@code Id}, {@code IndexIds}, {@code Tags}, {@code
- * NextCount} and {@code TimeToLiveAttribute}.
+ * NextCount} and {@code TimeToLiveAttribute}, and those of {@link EchoedOptions}.
  */
 public final class Table {
     private static final int FORMAT_0_3 = 1;
@@ -90,6 +90,9 @@ public final class Table {
 
     /** Names a feature of this table that version 0.3.0 lacks, if there is one. */
     public @Nullable String newFeature() {
+        if (stored.has(EchoedOptions.ENCRYPTION) || stored.has(EchoedOptions.RECOVERY)) {
+            return "an encryption or recovery option";
+        }
         return indexes.stream().anyMatch(Index::isMultiAttribute)
                 ? "an index key of several attributes"
                 : null;
@@ -139,6 +142,10 @@ public final class Table {
 
     public Table withNextCount(long millis) {
         return edited(copy -> copy.put("NextCount", millis));
+    }
+
+    @Nullable JsonNode option(String name) {
+        return stored.get(name);
     }
 
     public JsonNode tags() {

@@ -23,12 +23,9 @@ final class TableSettings {
 
     /** Applies a {@code CreateTable} or {@code UpdateTable} request to a description. */
     static void applyToTable(JsonNode request, ObjectNode table, BigDecimal nowSeconds) {
-        // Deployment tools send both, switched off, with every table.
+        // Deployment tools send it, switched off, with every table.
         if (request.at("/StreamSpecification/StreamEnabled").asBoolean()) {
             throw Parameters.unsupported("StreamSpecification");
-        }
-        if (request.at("/SSESpecification/Enabled").asBoolean()) {
-            throw Parameters.unsupported("SSESpecification");
         }
         String mode = request.path("BillingMode").asText();
         if (!mode.isEmpty() && mode.equals("PAY_PER_REQUEST") != isOnDemand(table)) {

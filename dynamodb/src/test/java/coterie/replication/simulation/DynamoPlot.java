@@ -130,7 +130,7 @@ final class DynamoPlot {
     }
 
     private static DynamoDb serve(SimulatedProcess process) {
-        DynamoDb node = new DynamoDb(process.node(), process.shardParts());
+        DynamoDb node = new DynamoDb(process.node(), process.shardParts(), false);
         node.start();
         return node;
     }
