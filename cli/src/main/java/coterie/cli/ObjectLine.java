@@ -45,6 +45,9 @@ final class ObjectLine {
 
     private static final byte[] JSON_MEMBER = "\"json\":".getBytes(StandardCharsets.US_ASCII);
 
+    /** Bounds the recursion that follows the path of a field. */
+    private static final int MAX_PATH_DEPTH = 100;
+
     private ObjectLine() {}
 
     /**
@@ -272,6 +275,10 @@ final class ObjectLine {
                                 ? parser.getText()
                                 : null;
             } else if (value == JsonToken.START_OBJECT && path.startsWith(name + ".")) {
+                if (depth(parser) > MAX_PATH_DEPTH) {
+                    throw new ProblemException(
+                            "bad-line: --key-field has more than " + MAX_PATH_DEPTH + " levels");
+                }
                 within = field(parser, path.substring(name.length() + 1));
             }
             parser.skipChildren();

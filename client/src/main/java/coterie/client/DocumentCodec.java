@@ -37,6 +37,9 @@ final class DocumentCodec {
     private static final Pattern CHARSET =
             Pattern.compile("(?i);\\s*charset\\s*=\\s*\"?([^;\"\\s]+)");
 
+    /** Bounds the recursion on a malformed response. */
+    private static final int MAX_SIBLING_DEPTH = 16;
+
     private DocumentCodec() {}
 
     /** A key with its values, which are none if it is absent. */
@@ -74,6 +77,10 @@ final class DocumentCodec {
 
     /** Reads an object that has a value, siblings or neither. */
     static Entry event(JsonParser parser, byte[] document) throws IOException {
+        if (parser.getParsingContext().getNestingDepth() > MAX_SIBLING_DEPTH) {
+            throw new IOException(
+                    "siblings are nested more than " + MAX_SIBLING_DEPTH + " levels deep");
+        }
         List<byte[]> values = new ArrayList<>();
         String key = "";
         byte[] value = null;

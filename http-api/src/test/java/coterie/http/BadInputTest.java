@@ -367,4 +367,10 @@ public class BadInputTest {
             assertThat(client.request("GET", "/v1/kv/b/k").text()).isEqualTo("fine");
         }
     }
+
+    @Test
+    void aDeeplyNestedDocumentIsRejected() {
+        String body = "{\"n\":" + "[".repeat(32) + "]".repeat(32) + "}";
+        assertProblem(api.put("/v1/buckets/b", body), 400, "bad-request", "nesting depth", "32");
+    }
 }

@@ -3,6 +3,7 @@ package coterie.http.edge;
 import com.fasterxml.jackson.core.JsonFactory;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.core.StreamReadConstraints;
 import com.fasterxml.jackson.core.StreamReadFeature;
 import com.fasterxml.jackson.core.json.JsonReadFeature;
 import com.fasterxml.jackson.databind.DeserializationFeature;
@@ -30,8 +31,18 @@ public final class Json {
 
     private static final JsonMapper MAPPER = JsonMapper.builder(FACTORY).build();
 
+    /** Trees are printed and compared recursively. Stored values never become trees. */
+    private static final int MAX_TREE_DEPTH = 32;
+
+    private static final JsonFactory TREES =
+            FACTORY.rebuild()
+                    .streamReadConstraints(
+                            StreamReadConstraints.builder().maxNestingDepth(MAX_TREE_DEPTH).build())
+                    .build();
+
     private static final ObjectReader OBJECTS =
-            MAPPER.reader()
+            new JsonMapper(TREES)
+                    .reader()
                     .with(DeserializationFeature.FAIL_ON_TRAILING_TOKENS)
                     .with(StreamReadFeature.STRICT_DUPLICATE_DETECTION);
 
