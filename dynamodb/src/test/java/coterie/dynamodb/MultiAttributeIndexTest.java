@@ -36,7 +36,8 @@ class MultiAttributeIndexTest {
         ArrayNode definitions = request.putArray("AttributeDefinitions");
         ArrayNode schema =
                 request.withObject("/GlobalSecondaryIndexUpdates/0/Create").putArray("KeySchema");
-        for (char letter : letters.toCharArray()) {
+        for (int i = 0; i < letters.length(); i++) {
+            char letter = letters.charAt(i);
             definitions.add(Requests.definition(String.valueOf(letter), "S"));
             schema.add(
                     json(

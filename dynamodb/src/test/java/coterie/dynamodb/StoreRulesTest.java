@@ -470,7 +470,7 @@ class StoreRulesTest {
     void aTableThatIsCreatedAgainIsEmptyAndUsableAtOnce() {
         cluster.ok("PutItem", put("old", "a"));
         touchTable(2);
-        cluster.ok("DeleteTable", table());
+        var _ = cluster.start(1, "DeleteTable", table());
         for (int i = 0;
                 i < 1_000
                         && !error(cluster.call("CreateTable", Requests.table("tbl", "g")))
