@@ -101,6 +101,7 @@ public final class DynamoDb {
                                 options,
                                 request.host(),
                                 request.caller(),
-                                request.isAllowed()));
+                                request.isAllowed(),
+                                request.auditStart()));
     }
 }

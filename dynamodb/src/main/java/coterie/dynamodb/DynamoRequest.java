@@ -2,6 +2,7 @@ package coterie.dynamodb;
 
 import coterie.replication.agreed.Grant.Role;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 
 /**
  * An authenticated request.
@@ -9,6 +10,7 @@ import java.util.function.BiPredicate;
  * @param target the {@code X-Amz-Target} header
  * @param caller the name of the access token, or empty
  * @param isAllowed whether the caller has a role on a table; thread-safe
+ * @param auditStart logs that an authorized deletion begins, and then runs a task on any thread
  */
 @SuppressWarnings("ArrayRecordComponent") // never compared
 public record DynamoRequest(
@@ -16,4 +18,5 @@ public record DynamoRequest(
         byte[] body,
         String host,
         String caller,
-        BiPredicate<Role, String> isAllowed) {}
+        BiPredicate<Role, String> isAllowed,
+        Consumer<Runnable> auditStart) {}

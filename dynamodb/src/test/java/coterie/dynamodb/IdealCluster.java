@@ -33,6 +33,7 @@ final class IdealCluster {
     final IdealKeys keys = new IdealKeys(time);
     BiPredicate<Role, String> isAllowed = (_, _) -> true;
     ClusterVersion version = ClusterVersion.LATEST;
+    Consumer<Runnable> auditStart = Runnable::run;
     int jobRunners = 2;
     private final List<DynamoDb> nodes = new ArrayList<>();
     private final List<FakeEnvironment> environments = new ArrayList<>();
@@ -94,7 +95,7 @@ final class IdealCluster {
     void send(int node, String operation, byte[] body, Consumer<ObjectNode> listener) {
         nodes.get(node)
                 .execute(
-                        Requests.of(operation, body, isAllowed),
+                        Requests.of(operation, body, isAllowed, auditStart),
                         response ->
                                 time.later(
                                         0,

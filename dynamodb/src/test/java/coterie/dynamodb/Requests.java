@@ -10,6 +10,7 @@ import java.io.UncheckedIOException;
 import java.util.Iterator;
 import java.util.List;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
@@ -87,8 +88,16 @@ public final class Requests {
 
     public static DynamoRequest of(
             String operation, byte[] body, BiPredicate<Role, String> isAllowed) {
+        return of(operation, body, isAllowed, Runnable::run);
+    }
+
+    static DynamoRequest of(
+            String operation,
+            byte[] body,
+            BiPredicate<Role, String> isAllowed,
+            Consumer<Runnable> auditStart) {
         return new DynamoRequest(
-                "DynamoDB_20120810." + operation, body, "host:1", "ann", isAllowed);
+                "DynamoDB_20120810." + operation, body, "host:1", "ann", isAllowed, auditStart);
     }
 
     /** The name of a response's error, or an empty string. */

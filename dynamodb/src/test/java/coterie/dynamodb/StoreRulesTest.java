@@ -528,4 +528,15 @@ class StoreRulesTest {
         assertThat(cluster.ok("Scan", scan.put("Limit", 1_100)).path("Count").asInt())
                 .isEqualTo(1_100);
     }
+
+    @Test
+    void aDeletionWaitsForItsAuditRecord() {
+        List<Runnable> waiting = new ArrayList<>();
+        cluster.auditStart = waiting::add;
+        Supplier<ObjectNode> deletion = cluster.start(1, "DeleteTable", table());
+        time.pass(500);
+        cluster.ok("PutItem", put("k", "a"));
+        waiting.getFirst().run();
+        assertThat(error(deletion.get())).isEmpty();
+    }
 }

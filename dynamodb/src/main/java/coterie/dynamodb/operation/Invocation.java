@@ -17,6 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiPredicate;
+import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
@@ -33,7 +34,16 @@ public record Invocation(
         EchoedOptions options,
         String host,
         String caller,
-        BiPredicate<Role, String> isAllowed) {
+        BiPredicate<Role, String> isAllowed,
+        Consumer<Runnable> auditStart) {
+
+    /** Completes once the audit log has the authorized request, so that a crash cannot hide it. */
+    CompletableFuture<Void> audit() {
+        CompletableFuture<Void> logged = new CompletableFuture<>();
+        auditStart.accept(() -> store.loop().post(() -> logged.complete(null)));
+        return logged;
+    }
+
     /** Returns the table's name if the caller has the role on it. */
     String authorize(Role role, String nameOrArn) {
         String name = Parameters.tableName(nameOrArn);

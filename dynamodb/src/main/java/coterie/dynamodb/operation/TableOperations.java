@@ -73,9 +73,9 @@ final class TableOperations {
     }
 
     static CompletableFuture<ObjectNode> delete(Invocation call) {
-        return call.store()
-                .catalog()
-                .delete(call.scope(), call.authorize(Role.ADMIN, call.tableName()))
+        String name = call.authorize(Role.ADMIN, call.tableName());
+        return call.audit()
+                .thenCompose(_ -> call.store().catalog().delete(call.scope(), name))
                 .thenApply(table -> response("TableDescription", description(call, table)));
     }
 

@@ -83,6 +83,11 @@ public final class Authentication {
         return cluster.agreed().credentials().isEmpty() && rootTokens.isEmpty();
     }
 
+    /** The caller of a request without credentials, or null if such requests are rejected. */
+    public @Nullable Credential anonymous() {
+        return isOpen() ? EVERYBODY : credentials().get(Credential.ANONYMOUS);
+    }
+
     /** Tells who asks, at once or later on the request's loop, or rejects the request. */
     public void identify(HttpExchange exchange, Consumer<Credential> known) {
         // Read first, so that a change during the identification is noticed later.

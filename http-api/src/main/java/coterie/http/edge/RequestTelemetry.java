@@ -165,7 +165,7 @@ public final class RequestTelemetry {
 
     /** Audits a destructive request before it has any effect, in case the node crashes. */
     public void begins(Runnable onceLogged) {
-        log(() -> AUDIT.info("begins {} {}", request.method(), request.uri()));
+        log(() -> AUDIT.info("begins {}", action()));
         var _ = Logging.flushed(AUDIT_TIMEOUT).thenRun(onceLogged);
     }
 
@@ -180,10 +180,7 @@ public final class RequestTelemetry {
             span.end(request.method().name(), status, steps());
         }
         if (isAudited(status)) {
-            String action =
-                    Objects.requireNonNullElse(
-                            auditedAction, request.method() + " " + request.uri());
-            log(() -> AUDIT.info("{} {}", action, status));
+            log(() -> AUDIT.info("{} {}", action(), status));
         } else if (LOG.isDebugEnabled()) {
             log(() ->
                     LOG.debug(
@@ -193,6 +190,10 @@ public final class RequestTelemetry {
                             status,
                             nanos / 1_000));
         }
+    }
+
+    private String action() {
+        return Objects.requireNonNullElse(auditedAction, request.method() + " " + request.uri());
     }
 
     /** Strangers are counted and not logged, or anybody could fill the disk. */

@@ -35,14 +35,13 @@ record DynamoAuthentication(Authentication tokens, ClusterView cluster, AccessKe
     /** Rejects what it can from the headers alone, before the body takes any memory. */
     void begin(HttpExchange exchange, String host, Consumer<Claim> next) {
         String header = exchange.headers().get(HttpHeaders.AUTHORIZATION);
-        if (tokens.isOpen() || header == null || !header.startsWith("AWS4-")) {
+        if (header == null || !header.startsWith("AWS4-")) {
             tokens.identify(exchange, caller -> next.accept(_ -> caller));
             return;
         }
-        Credential anonymous = cluster.agreed().credentials().get(Credential.ANONYMOUS);
-        if (anonymous != null && !isIssued(SignedRequest.claimedKeyId(header))) {
+        if (tokens.anonymous() != null && !isIssued(SignedRequest.claimedKeyId(header))) {
             // SDKs sign every request, so a made-up key is their way to send no credentials.
-            next.accept(_ -> cluster.agreed().credentials().get(Credential.ANONYMOUS));
+            next.accept(_ -> tokens.anonymous());
             return;
         }
         SignedRequest signed = parse(header, exchange.headers(), host);

@@ -96,7 +96,8 @@ public final class DynamoEndpoint implements RpcApi {
                                     isGzipped(exchange) ? reader.gunzip(body) : body,
                                     host,
                                     isAnonymous(caller) ? "" : caller.name(),
-                                    (role, table) -> authorize(exchange, caller, role, table));
+                                    (role, table) -> authorize(exchange, caller, role, table),
+                                    exchange.report()::begins);
                     admission.enter(
                             exchange,
                             TIMEOUT_NANOS,

@@ -271,6 +271,16 @@ class DynamoEndpointTest {
         assertThat(requests).extracting(DynamoRequest::caller).containsOnly("");
     }
 
+    @Test
+    void creatingAnonymousSparesASignedRequestInProgress() {
+        try (RawClient client = api.client()) {
+            client.send(wronglySigned("dev").replace("{}", "{"));
+            awaitHeldBytes(bytes -> bytes > 0);
+            api.put("/v1/tokens/anonymous", "{\"roles\":[\"admin\"]}");
+            assertThat(client.send("}").receive().status()).isEqualTo(200);
+        }
+    }
+
     private static byte[] gzip(int members, int bytesEach) throws IOException {
         ByteArrayOutputStream all = new ByteArrayOutputStream();
         for (int i = 0; i < members; i++) {
@@ -336,9 +346,10 @@ class DynamoEndpointTest {
                     listener -> {
                         assertThat(requests.getLast().isAllowed().test(Grant.Role.ADMIN, "orders"))
                                 .isTrue();
-                        listener.accept(ok(2));
+                        requests.getLast().auditStart().accept(() -> listener.accept(ok(2)));
                     };
             call("DeleteTable", HOST);
+            assertThat(lines.poll(20, TimeUnit.SECONDS)).isEqualTo("begins DeleteTable orders");
 
             assertThat(lines.poll(20, TimeUnit.SECONDS)).isEqualTo("DeleteTable orders 200");
         } finally {
