@@ -82,6 +82,7 @@ final class GetCommand implements Subcommand {
 
     private ApiClient.ApiResponse read(String target, Map<String, String> headers) {
         ApiClient api = client.client();
+        api.requireIntactPath(place.bucket(), place.key());
         if (wait == null && changed) {
             throw new ParameterException(command.commandLine(), "--changed needs --wait");
         }

@@ -138,6 +138,7 @@ class CompleteExportTest {
                                     run("export", "b", "--url", url),
                                     run("export", "b", "--strong", "--url", url),
                                     run("export", "c", "--url", url),
+                                    run("get", "b", "a//b", "--url", url),
                                     run("delete", "b", "a//b", "--url", url),
                                     run("put", "b", "a//b", "v", "--url", url),
                                     withInput(whole, "import", "b", "-", "--url", url)))
