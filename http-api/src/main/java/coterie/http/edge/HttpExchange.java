@@ -141,7 +141,11 @@ public final class HttpExchange implements Completable<Void> {
 
     /** Why the caller may no longer make this request, or null if it still may. */
     public @Nullable Problem lostAccess() {
-        return access == null ? null : access.loss();
+        Problem loss = access == null ? null : access.loss();
+        if (loss != null) {
+            report.lostAccess();
+        }
+        return loss;
     }
 
     /**

@@ -51,6 +51,7 @@ public final class RequestTelemetry {
     private final long startedNanos = System.nanoTime();
     private final Spans.@Nullable Open span;
     private @Nullable Credential caller;
+    private boolean hasLostAccess;
     private @Nullable String id;
     private volatile @Nullable String auditedAction;
     private @Nullable RequestTrace trace;
@@ -88,6 +89,11 @@ public final class RequestTelemetry {
     /** Audits a request whose path does not show what it changes. Callable on any thread. */
     public void auditAs(String action, String subject) {
         auditedAction = action + " " + subject.replaceAll("[^!-~]", "?");
+    }
+
+    /** The request may already have changed something, so it is audited despite its 401. */
+    void lostAccess() {
+        hasLostAccess = true;
     }
 
     public long elapsedNanos() {
@@ -200,7 +206,7 @@ public final class RequestTelemetry {
     private boolean isAudited(int status) {
         return (operation.isAudited() || auditedAction != null)
                 && caller != null
-                && status != ProblemCode.UNAUTHORIZED.status();
+                && (hasLostAccess || status != ProblemCode.UNAUTHORIZED.status());
     }
 
     private void log(Runnable line) {

@@ -13,6 +13,7 @@ import coterie.replication.agreed.LeaseMetadata;
 import coterie.ring.Epoch;
 import coterie.security.AccessTokens;
 import java.io.UncheckedIOException;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;
@@ -161,5 +162,39 @@ class RevocationTest {
         assertThatThrownBy(client::receive)
                 .isInstanceOf(UncheckedIOException.class)
                 .hasMessageContaining("ended");
+    }
+
+    @Test
+    void aPrefixDeleteStartsNoFurtherKey() throws InterruptedException {
+        int keys = Subrequests.WINDOW + 1;
+        for (int i = 0; i < keys; i++) {
+            api.store.storeLarge("b", "k" + i, 1);
+        }
+        api.store.holdsResponses = true;
+        sendHeaders(
+                Loss.TOKEN_REVOKED, "DELETE /v1/kv/b?all=true", "Coterie-Timeout-Ms: 60000\r\n");
+        List<Runnable> reads = new ArrayList<>();
+        while (reads.size() < Subrequests.WINDOW) {
+            reads.add(api.store.heldResponses.take());
+        }
+        api.store.holdsResponses = false;
+        inflict(Loss.TOKEN_REVOKED);
+        reads.forEach(Runnable::run);
+        RawClient.Response response = client.receive();
+        assertThat(response.status()).isEqualTo(401);
+        assertThat(response.json().path("deleted").asInt()).isEqualTo(Subrequests.WINDOW);
+    }
+
+    @Test
+    void anAdministrativeRequestIsStillAudited() {
+        sendHeaders(
+                Loss.TOKEN_REVOKED,
+                "PUT /v1/buckets/b",
+                "Expect: 100-continue\r\nContent-Length: 2\r\n");
+        assertThat(client.receive().status()).isEqualTo(100);
+        inflict(Loss.TOKEN_REVOKED);
+        RawClient.Response response = client.send("{}").receive();
+        assertThat(response.status()).isEqualTo(401);
+        assertThat(response.header("X-Request-Id")).as("the id in the audit log").isNotNull();
     }
 }
