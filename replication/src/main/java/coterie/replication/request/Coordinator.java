@@ -471,8 +471,8 @@ public final class Coordinator {
         if (terms.among(shard.rings().reads().claimingMembers()).overlapsItself()) {
             terms = terms.alsoBy(bucket.earlierN());
         }
-        if (hasLease(terms, listener) && shard.inFlight().admit(listener)) {
-            OrdinaryRange keys = new OrdinaryRange(shard, replica, bucket, terms);
+        OrdinaryRange keys = new OrdinaryRange(shard, replica, bucket, terms);
+        if ((!keys.needsLease() || hasLease(terms, listener)) && shard.inFlight().admit(listener)) {
             new RangeOperation(shard, request, keys, shard.inFlight().counted(listener)).start();
         }
     }

@@ -3,6 +3,7 @@ package coterie.replication.request;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.RangeOutcome;
@@ -19,7 +20,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rules for range reads of ordinary keys, which are those of a strict {@link ReadOperation}.
+ * The rules for range reads of ordinary keys, which are those of a {@link ReadOperation} without
+ * fallbacks.
  */
 record OrdinaryRange(ShardContext shard, Replica replica, BucketProperties bucket, QuorumSpec terms)
         implements RangeSource {
@@ -27,6 +29,11 @@ record OrdinaryRange(ShardContext shard, Replica replica, BucketProperties bucke
     @Override
     public boolean isStrong() {
         return false;
+    }
+
+    @Override
+    public boolean needsLease() {
+        return bucket.kind() != Quorum.Kind.SLOPPY;
     }
 
     @Override
@@ -50,7 +57,7 @@ record OrdinaryRange(ShardContext shard, Replica replica, BucketProperties bucke
             Consumer<RangeOutcome.Entry> onEntry,
             Consumer<Failure> onFailure) {
         GetRequest request =
-                new GetRequest(key, null, null, terms.count(), terms.kind(), timeoutNanos);
+                new GetRequest(key, null, null, terms.count(), bucket.kind(), timeoutNanos);
         Consumer<ReadOutcome> listener =
                 outcome -> {
                     switch (outcome) {

@@ -135,7 +135,7 @@ final class RangeQuorum extends Operation<Failure> implements PendingCalls.Asker
         if (round.progress() != QuorumProgress.MET) {
             return;
         }
-        if (source.isStrong() || shard().mayServeStrict()) {
+        if (!source.needsLease() || shard().mayServeStrict()) {
             end();
             onCompared.accept(compare());
         } else {

@@ -17,6 +17,9 @@ public interface RangeSource {
 
     boolean isStrong();
 
+    /** Whether the coordinator must hold a ring lease when it responds. */
+    boolean needsLease();
+
     /** How many replicas of each list must respond. */
     QuorumSpec terms();
 

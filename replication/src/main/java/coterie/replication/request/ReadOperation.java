@@ -3,6 +3,7 @@ package coterie.replication.request;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
@@ -321,19 +322,15 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     /**
-     * A read that must include a client's context goes on until it does. Only if no primary has
-     * ever heard of the key is there nothing to wait for.
+     * A read with a context fails if the replies do not cover it, even if they are all empty: the
+     * write may be in a hint. {@link ClusterContextRead} then finds out whether it was purged
+     * instead.
      */
     private QuorumProgress progress() {
         if (!lacksContext()) {
             return round.progress();
         }
-        if (!round.isComplete()) {
-            return QuorumProgress.PENDING;
-        }
-        return replies.merged().context().isEmpty() && round.haveAllPrimariesAnswered()
-                ? QuorumProgress.MET
-                : QuorumProgress.IMPOSSIBLE;
+        return round.isComplete() ? QuorumProgress.IMPOSSIBLE : QuorumProgress.PENDING;
     }
 
     private void meet() {
@@ -363,7 +360,8 @@ final class ReadOperation extends Operation<ReadOutcome>
     }
 
     private void answerRead(Siblings merged, QuorumReceipt evidence) {
-        if (terms.isSloppy() || shard().mayServeStrict()) {
+        // A range read of a sloppy bucket asks only primaries, but needs no lease either.
+        if (terms.isSloppy() || request.kind() == Quorum.Kind.SLOPPY || shard().mayServeStrict()) {
             answer(new ReadOutcome.Read(merged, evidence));
         } else {
             shard().happened(Event.LEASE_MISSING);

@@ -39,6 +39,11 @@ record StrongRange(ShardContext shard, StrongListing listing) implements RangeSo
     }
 
     @Override
+    public boolean needsLease() {
+        return false;
+    }
+
+    @Override
     public QuorumSpec terms() {
         return listing.terms();
     }

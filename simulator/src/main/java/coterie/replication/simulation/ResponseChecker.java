@@ -102,7 +102,7 @@ final class ResponseChecker {
                 cluster.promises(key).shown(ask.settledN(), ask.promised(), known);
             }
             history.given(context, known, reader);
-            if (atLeast != null && !context.isEmpty()) {
+            if (atLeast != null) {
                 BitSet missing = history.stillDue(history.extension(atLeast));
                 missing.andNot(history.extension(context));
                 findings.require(

@@ -73,4 +73,25 @@ class ForgottenContextTest {
         cluster.rest();
         assertThat(serves(seen)).isTrue();
     }
+
+    @Test
+    void aPurgedKeyIsReportedAsAbsent() {
+        assertThat(serves(forgotten())).isTrue();
+    }
+
+    @Test
+    void aWriteThatIsOnlyInAHintIsNotReportedAsAbsent() {
+        cluster.cutOff("n5");
+        cluster.pass(20_000);
+        cluster.sloppyWrite("n5", "hinted", 3, 1);
+        cluster.rest();
+        CausalContext seen = cluster.context();
+        assertThat(seen).isNotNull();
+
+        assertThat(serves(seen)).isFalse();
+
+        cluster.mend();
+        cluster.pass(30_000);
+        assertThat(serves(seen)).isTrue();
+    }
 }
