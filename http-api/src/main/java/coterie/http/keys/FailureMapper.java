@@ -106,6 +106,10 @@ final class FailureMapper {
                         .map(FailureMapper::cause)
                         .filter(Objects::nonNull)
                         .collect(Collectors.joining(", "));
+        if (causes.isEmpty() && missed.received() >= missed.required()) {
+            return "enough replicas responded, but they lack a write that the context names, or"
+                    + " concurrent requests for the key interfered";
+        }
         return missed.required()
                 + (missed.required() == 1 ? " replica" : " replicas")
                 + " must respond, but "

@@ -344,20 +344,20 @@ public class Proposer {
         List.copyOf(round).forEach(this::withdraw);
     }
 
-    /** The ring has changed, and with it all promises are void. */
-    public void ringChanged() {
-        chosen = null;
-        beginAgain();
-    }
-
     /**
-     * Gives away what spares the next round its first phase, or null. The value is left out, since
-     * the next write replaces it; and this proposer forgets the ballot, since it may be used once.
+     * Hands over what lets the next round skip phase 1, or null. It omits the value, which the next
+     * write replaces. This proposer forgets the ballot, because it may be used only once.
+     *
+     * <p>Nothing is kept of a state that may be purged. A purge voids the ballot, and also erases
+     * the evidence that a write in that ballot had no effect, so the write's outcome would be
+     * unknown.
      */
     public @Nullable Chosen suspend() {
         Chosen known = chosen;
         chosen = null;
-        return known == null ? null : new Chosen(known.next(), known.state().outline());
+        return known == null || known.state().mayBeForgotten()
+                ? null
+                : new Chosen(known.next(), known.state().outline());
     }
 
     /** Goes on from what {@link #suspend} gave away, before the first proposal. */

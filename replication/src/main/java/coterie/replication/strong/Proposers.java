@@ -5,6 +5,7 @@ import com.github.benmanes.caffeine.cache.Caffeine;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongRequest;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
 import coterie.replication.register.Proposal;
 import coterie.replication.register.Proposer;
@@ -116,6 +117,20 @@ final class Proposers implements KeyProposer.Owner {
     @Override
     public @Nullable RequestTrace traceOf(Key key) {
         return traces.get(key);
+    }
+
+    /**
+     * Another node proposes for the key, so the cached ballot is void. Later ballots exceed that
+     * node's, and so also the floor that a purge of its tombstone leaves for the whole partition.
+     */
+    void observe(Key key, AcceptorRequest.Accept accept) {
+        suspended.invalidate(key);
+        ballots.met(accept.next());
+    }
+
+    /** This node may have missed rounds of other proposers. */
+    void distrustCachedBallots() {
+        ballots.outdateAll(shard.epoch().value());
     }
 
     /** The cached ballot is used once: the key is busy until {@link #idle} replaces the entry. */

@@ -15,6 +15,7 @@ import coterie.replication.api.TransactionRequest;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest.ReadRange;
 import coterie.replication.message.RegisterRequest;
+import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.PartitionState;
 import coterie.replication.request.ListOperation;
 import coterie.replication.request.RangeOperation;
@@ -217,6 +218,9 @@ public final class StrongShard {
         switch (request) {
             case RegisterRequest.Ask ask -> {
                 shard.budget().servedPeer();
+                if (ask.request() instanceof AcceptorRequest.Accept accept) {
+                    proposers.observe(ask.key(), accept);
+                }
                 replica.answer(ask, answer);
             }
             case RegisterRequest.Propose propose -> coordinator.handedOver(from, propose, answer);
@@ -258,6 +262,7 @@ public final class StrongShard {
 
     /** A member that may have missed votes is in reach again. */
     public void back() {
+        proposers.distrustCachedBallots();
         sweeps.soon();
     }
 

@@ -49,12 +49,11 @@ final class FaultyProposer extends Proposer {
         }
     }
 
-    @Override
-    public void ringChanged() {
-        Chosen known = chosen;
-        super.ringChanged();
-        if (fault == RegisterFault.SKIP_PHASE_1 && known != null && !isBusy()) {
-            chosen = new Chosen(port.nextBallot(), known.state());
+    /** As on a node, a round in progress begins again, and an idle proposer learns nothing. */
+    void ringChanged() {
+        beginAgain();
+        if (fault == RegisterFault.SKIP_PHASE_1 && chosen != null) {
+            chosen = new Chosen(port.nextBallot(), chosen.state());
         }
     }
 }
