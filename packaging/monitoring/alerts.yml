@@ -76,6 +76,19 @@ groups:
         labels: {severity: page}
         annotations:
           summary: "{{ $labels.instance }} has strong keys with too few healthy replicas. See docs/operating.md."
+      - alert: CoterieClockWrong
+        expr: abs(coterie_clock_offset_seconds) > 5
+        for: 1m
+        labels: {severity: page}
+        annotations:
+          summary: "The clock of {{ $labels.instance }} differs from cluster time. If most clocks are wrong, correct them within an hour, and restart no node."
+      - alert: CoterieNoClusterTime
+        # Also fires for NaN, which a node reports until it first receives the time.
+        expr: coterie_clock_age_seconds unless coterie_clock_age_seconds < 60
+        for: 5m
+        labels: {severity: ticket}
+        annotations:
+          summary: "{{ $labels.instance }} receives no cluster time. Check that most members are reachable, and that their clocks agree."
       - alert: CoteriePeerRefused
         expr: increase(coterie_peer_refused_handshakes_total[10m]) > 0
         labels: {severity: ticket}

@@ -8,6 +8,7 @@ import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Partitioner;
+import coterie.storage.version.Value;
 import java.util.List;
 
 /** The cluster as a real node sees it. */
@@ -29,7 +30,10 @@ record NodeCluster(Node node) implements Cluster {
 
     @Override
     public long clusterMillis() {
-        return node.clusterMillis();
+        // Callers wait for the time once, so it must not disappear again during a step of the
+        // clock.
+        long millis = node.clusterMillis();
+        return millis == Value.NO_TIME ? node.clock().latestMillis() : millis;
     }
 
     @Override

@@ -5,6 +5,7 @@ import coterie.console.MemberReports.MemberResponse;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongStatus;
+import coterie.replication.cluster.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
@@ -218,6 +219,8 @@ public record SafetyAssessment(
         SafetyReport report = answer.report();
         if (report != null) {
             judgeReport(name, report, reasons);
+            judgeClock(
+                    name, report.clock(), text -> reasons.add(new Reason(Verdict.DEGRADED, text)));
         } else if (isMissing(answer)) {
             reasons.add(
                     new Reason(
@@ -297,6 +300,33 @@ public record SafetyAssessment(
                     " could not repair "
                             + count(strong.unrepairedKeys(), "strong key")
                             + ". Check that all members can reach each other.");
+        }
+    }
+
+    private static void judgeClock(String name, ClockStatus clock, Consumer<String> degraded) {
+        if (clock.missing() || clock.stale()) {
+            degraded.accept(
+                    name
+                            + (clock.missing()
+                                    ? " has no cluster time, so it rejects expiry and change feeds."
+                                    : " cannot renew its cluster time.")
+                            + " Check that most members are reachable, and that their clocks agree.");
+        }
+        if (clock.stepSeconds() != 0) {
+            degraded.accept(
+                    "Most clocks have stepped "
+                            + (clock.stepSeconds() > 0 ? "forward" : "back")
+                            + ", so values may expire late. If the clocks are wrong, correct them"
+                            + " within an hour, and restart no node. Otherwise wait for an hour,"
+                            + " or restart the nodes one at a time.");
+        }
+        if (clock.offsetSeconds() != 0) {
+            degraded.accept(
+                    "The clock of %s is %s s %s the others. Check its time synchronisation."
+                            .formatted(
+                                    name,
+                                    Math.abs(clock.offsetSeconds()),
+                                    clock.offsetSeconds() > 0 ? "ahead of" : "behind"));
         }
     }
 

@@ -2,6 +2,7 @@ package coterie.console;
 
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.StrongStatus;
+import coterie.replication.cluster.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import java.util.List;
 import java.util.Map;
@@ -28,9 +29,12 @@ public record SafetyReport(
         Map<Integer, Long> comparedAtMillis,
         AntiEntropyStatus antiEntropy,
         StrongStatus strong,
-        List<String> awaitedMembers) {
+        List<String> awaitedMembers,
+        ClockStatus clock) {
 
     public static final MemberReports.Topic<SafetyReport> TOPIC =
             new MemberReports.Topic<>(
-                    "safety", SafetyReport.class, Map.of("awaitedMembers", List.of()));
+                    "safety",
+                    SafetyReport.class,
+                    Map.of("awaitedMembers", List.of(), "clock", ClockStatus.HEALTHY));
 }

@@ -10,6 +10,7 @@ import coterie.console.SafetyAssessment.Verdict;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongStatus;
+import coterie.replication.cluster.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
@@ -42,7 +43,8 @@ class SafetyAssessmentTest {
                 Map.of(),
                 AntiEntropyStatus.NONE,
                 strong,
-                List.of());
+                List.of(),
+                ClockStatus.HEALTHY);
     }
 
     private void says(String member, SafetyReport report) {
@@ -175,7 +177,8 @@ class SafetyAssessmentTest {
                         Map.of(),
                         AntiEntropyStatus.NONE,
                         StrongStatus.NONE,
-                        List.of("n2"));
+                        List.of("n2"),
+                        ClockStatus.HEALTHY);
         NodeId self = new NodeId("n1");
 
         SafetyAssessment safety =
@@ -202,5 +205,35 @@ class SafetyAssessmentTest {
         old.remove("awaitedMembers");
 
         assertThat(SafetyReport.TOPIC.read(old.toString())).isEqualTo(report);
+    }
+
+    @Test
+    void eachProblemOfAClockDegradesTheCluster() {
+        Map.of(
+                        new ClockStatus(true, false, 0, 0),
+                        "n2 has no cluster time",
+                        new ClockStatus(false, true, 0, 0),
+                        "n2 cannot renew its cluster time",
+                        new ClockStatus(false, false, 28_800, 0),
+                        "Most clocks have stepped forward",
+                        new ClockStatus(false, false, 0, -90),
+                        "The clock of n2 is 90 s behind")
+                .forEach((clock, reason) -> {
+                    says(
+                            "n2",
+                            new SafetyReport(
+                                    true,
+                                    false,
+                                    Set.of(),
+                                    0,
+                                    List.of(),
+                                    Map.of(),
+                                    Map.of(),
+                                    AntiEntropyStatus.NONE,
+                                    StrongStatus.NONE,
+                                    List.of(),
+                                    clock));
+                    assertIs(judged(3, 3), Verdict.DEGRADED, reason);
+                });
     }
 }

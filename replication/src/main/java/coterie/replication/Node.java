@@ -27,6 +27,7 @@ import coterie.replication.api.StrongStatus;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.cluster.ClockStatus;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
 import coterie.replication.cluster.DiskRegistry;
@@ -163,7 +164,7 @@ public final class Node
         this.settings = settings;
         this.heldRecords = RecordMemoryUsage.ofShards(parts.size(), settings.heldBytes());
         this.shardMap = new ShardMap(parts.size());
-        this.clock = new ClusterClock(parts.getFirst().environment()::nanos);
+        this.clock = new ClusterClock(parts.getFirst().environment());
         this.shards = new ArrayList<>(parts.size());
         for (ShardParts part : parts) {
             shards.add(shard(part, agreed, shards.size()));
@@ -622,7 +623,12 @@ public final class Node
 
     @Override
     public long clusterMillis() {
-        return clock.requireMillis();
+        return clock.writeMillis();
+    }
+
+    @Override
+    public ClockStatus clockStatus() {
+        return ClockStatus.of(clock, agreed());
     }
 
     /** How long the oldest expired value has been due to be freed, or 0. */

@@ -4,7 +4,6 @@ import coterie.replication.Node;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.EventListener;
 import coterie.replication.vertx.PeerTransport;
-import coterie.storage.version.Value;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;
@@ -120,12 +119,7 @@ final class NodeMetrics implements EventListener {
         meters.gauge(
                 "coterie.clock.offset.seconds",
                 "Wall clock minus cluster time; NaN without cluster time",
-                () -> {
-                    long millis = node.clock().millis();
-                    return millis == Value.NO_TIME
-                            ? Double.NaN
-                            : (System.currentTimeMillis() - millis) / 1e3;
-                });
+                node.clock()::offsetSeconds);
         meters.gauge(
                 "coterie.clock.age.seconds",
                 "Time since the leader last granted cluster time; NaN if it never did",

@@ -112,6 +112,7 @@ public record LocalReports(
                 compared,
                 repairStatus.antiEntropy(),
                 strong.strongStatus(),
-                cluster.awaitedMembers().stream().map(NodeId::value).toList());
+                cluster.awaitedMembers().stream().map(NodeId::value).toList(),
+                cluster.clockStatus());
     }
 }

@@ -112,7 +112,7 @@ public sealed interface Failure
                 new NotReady(
                         "expiry needs cluster time, which this node has not received yet: a"
                                 + " majority of the members must be reachable, and their clocks must"
-                                + " agree within 2s");
+                                + " agree within 2s. After a step of its clock, the node needs a few seconds");
 
         /** A feature needs a newer cluster version. */
         public static NotReady untilUpgrade(String feature) {

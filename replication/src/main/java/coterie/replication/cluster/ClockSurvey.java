@@ -1,16 +1,19 @@
 package coterie.replication.cluster;
 
 import coterie.replication.shard.ClusterClock.Reading;
+import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.storage.version.Value;
-import java.util.Set;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
 
 /**
  * The leader's table of the members' wall clocks, from which it derives cluster time. A majority of
- * all members must agree, so a minority of wrong clocks cannot move the time, however wrong they
- * are.
+ * the members that store data must agree, so a minority of wrong clocks cannot move the time,
+ * however wrong they are.
  */
 final class ClockSurvey {
     /** The largest difference between clocks that agree. */
@@ -28,15 +31,18 @@ final class ClockSurvey {
     }
 
     /** The median of the majority that agrees best, or {@link Value#NO_TIME} if none agrees. */
-    long clusterMillis(Set<NodeId> members, long maxAgeNanos, long nowNanos) {
-        clocks.keySet().retainAll(members);
+    long clusterMillis(SortedMap<NodeId, MemberState> members, long maxAgeNanos, long nowNanos) {
+        clocks.keySet().retainAll(members.keySet());
         clocks.values().removeIf(clock -> nowNanos - clock.atNanos() > maxAgeNanos);
+        List<NodeId> counted = counted(members);
         long[] times =
-                clocks.values().stream()
+                counted.stream()
+                        .map(clocks::get)
+                        .filter(Objects::nonNull)
                         .mapToLong(clock -> clock.millisAt(nowNanos))
                         .sorted()
                         .toArray();
-        int majority = members.size() / 2 + 1;
+        int majority = counted.size() / 2 + 1;
         long median = Value.NO_TIME;
         long bestSpread = AGREEMENT_MILLIS + 1;
         for (int first = 0; first + majority <= times.length; first++) {
@@ -47,5 +53,26 @@ final class ClockSurvey {
             }
         }
         return median;
+    }
+
+    /**
+     * Standbys, joining and removed members may be absent for long, so they never enlarge the
+     * majority. One of them breaks the tie among an even number, so that two nodes and a standby
+     * survive a failure.
+     */
+    private List<NodeId> counted(SortedMap<NodeId, MemberState> members) {
+        List<NodeId> counted = new ArrayList<>();
+        members.forEach((member, state) -> {
+            if (state == MemberState.ACTIVE || state == MemberState.LEAVING) {
+                counted.add(member);
+            }
+        });
+        if (counted.size() % 2 == 0) {
+            clocks.keySet().stream()
+                    .filter(member -> !counted.contains(member))
+                    .findFirst()
+                    .ifPresent(counted::add);
+        }
+        return counted;
     }
 }

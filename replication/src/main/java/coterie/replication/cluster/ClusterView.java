@@ -73,9 +73,14 @@ public interface ClusterView {
     default void trustDirectory() {}
 
     /**
-     * The cluster time, or {@link Value#NO_TIME} if this node has none yet. It then requests it.
+     * The cluster time from which a time to live counts, or {@link Value#NO_TIME} if this node may
+     * not write an expiry yet. It then requests the time.
      */
     default long clusterMillis() {
         return Value.NO_TIME;
+    }
+
+    default ClockStatus clockStatus() {
+        return ClockStatus.HEALTHY;
     }
 }

@@ -7,7 +7,6 @@ import coterie.replication.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.Membership;
 import coterie.ring.NodeId;
-import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +29,8 @@ final class LeaseGrantor {
     private final SortedMap<NodeId, Question> waiting = new TreeMap<>();
     private final SortedMap<NodeId, Question> later = new TreeMap<>();
     private final SortedMap<NodeId, TransferStatus> transfers = new TreeMap<>();
-    private final ClockSurvey clocks = new ClockSurvey();
+    private final ClockSurvey steadyClocks = new ClockSurvey();
+    private final ClockSurvey wallClocks = new ClockSurvey();
     private long termOfLeading;
     private LeaseTable book;
     private Epoch allHaveCome = Epoch.FIRST;
@@ -48,7 +48,8 @@ final class LeaseGrantor {
 
     /** A member reports. One request of each waits, and the newest of those that come meanwhile. */
     void heard(NodeId member, RingReport report, long nowNanos) {
-        clocks.heard(member, report.wallMillis(), nowNanos);
+        steadyClocks.heard(member, report.steadyMillis(), nowNanos);
+        wallClocks.heard(member, report.wallMillis(), nowNanos);
         Question request = new Question(report, nowNanos);
         if (waiting.putIfAbsent(member, request) != null) {
             later.put(member, request);
@@ -83,11 +84,13 @@ final class LeaseGrantor {
         if (mayPass(membership, notice.sinceNanos(), knownSinceNanos)) {
             allHaveCome = membership.epoch();
         }
+        if (due.isEmpty()) {
+            return List.of();
+        }
         TransferStatus together = together(membership);
         long clusterMillis =
-                due.isEmpty()
-                        ? Value.NO_TIME
-                        : clocks.clusterMillis(members, term.nanos(), nowNanos);
+                steadyClocks.clusterMillis(membership.states(), term.nanos(), nowNanos);
+        long majorityMillis = wallClocks.clusterMillis(membership.states(), term.nanos(), nowNanos);
         List<Answer> answers = new ArrayList<>();
         due.forEach((member, request) -> {
             boolean given = hasCome(request, membership.epoch());
@@ -101,7 +104,8 @@ final class LeaseGrantor {
                                     allHaveCome,
                                     notice.next(),
                                     together,
-                                    clusterMillis)));
+                                    clusterMillis,
+                                    majorityMillis)));
         });
         return answers;
     }

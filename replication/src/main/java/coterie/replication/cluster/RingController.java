@@ -88,7 +88,7 @@ public final class RingController {
         PendingReplicaCounts toMake = new PendingReplicaCounts();
         this.giver = new LeaseGrantor(term, nowNanos, toMake);
         this.driver = new RingChangeDriver(toMake);
-        this.wallClock = new ReportedClock(environment);
+        this.wallClock = new ReportedClock(environment, port.clock());
         this.restingNanos =
                 Math.clamp(term.nanos() / RESTING_TICKS_PER_TERM, TICK_NANOS, 5 * TICK_NANOS);
         this.ticker = new Ticker(environment, TICK_NANOS, restingNanos, this::isAtRest, this::tick);
@@ -178,7 +178,7 @@ public final class RingController {
                 && term.nanos() >= restingNanos * RESTING_TICKS_PER_TERM / 4
                 && !isBusy(state.membership())
                 && unreachableSince.isEmpty()
-                && !(state.supports(ClusterVersion.V0_3) && port.clock().isWanted())
+                && !(state.supports(ClusterVersion.V0_3) && wallClock.isUrgent())
                 && lease.isValid(environment.nanos());
     }
 
@@ -214,11 +214,11 @@ public final class RingController {
         ClusterMetadata state = metadataLog.state();
         NodeId leader = metadataLog.view().leader();
         TransferStatus transfers = port.transfers();
-        long wallMillis = wallClock.read();
+        wallClock.update();
         if (state == null || leader == null || transfers == null) {
             return;
         }
-        if (state.supports(ClusterVersion.V0_3) && port.clock().isWanted()) {
+        if (state.supports(ClusterVersion.V0_3) && wallClock.isUrgent()) {
             renewal.hurry(environment.nanos());
         }
         RingReport report =
@@ -229,10 +229,7 @@ public final class RingController {
                 metadataLog.catchUp(leader);
             }
             environment.send(
-                    leader,
-                    state.supports(ClusterVersion.V0_3)
-                            ? new RingReport(report.number(), transfers, wallMillis)
-                            : report);
+                    leader, state.supports(ClusterVersion.V0_3) ? wallClock.addTo(report) : report);
         }
     }
 
@@ -251,7 +248,7 @@ public final class RingController {
         boolean isPrompt = renewal.isPrompt(grant, environment.nanos());
         if (renewal.answered(grant)) {
             if (isPrompt || port.clock().millis() == Value.NO_TIME) {
-                port.clock().granted(grant.clusterMillis());
+                wallClock.granted(grant, term.nanos());
             }
             isBootstrapping &= !grant.given();
             progress = grant.transfers();

@@ -18,6 +18,7 @@ import coterie.storage.version.Value;
  * @param transfers the combined progress that members have reported for the leader's epoch, with at
  *     most {@link #MAX_RUNNING} running transfers
  * @param clusterMillis the cluster time, or {@link Value#NO_TIME} if too few clocks agree
+ * @param majorityMillis the same by the wall clocks, including their recent large steps
  */
 public record LeaseGrant(
         long number,
@@ -25,7 +26,8 @@ public record LeaseGrant(
         Epoch allHaveCome,
         LogSlot next,
         TransferStatus transfers,
-        long clusterMillis)
+        long clusterMillis,
+        long majorityMillis)
         implements NodeMessage {
 
     static final int KIND = 0xA2;
@@ -37,7 +39,7 @@ public record LeaseGrant(
     /** A response without a time. */
     public LeaseGrant(
             long number, boolean given, Epoch allHaveCome, LogSlot next, TransferStatus transfers) {
-        this(number, given, allHaveCome, next, transfers, Value.NO_TIME);
+        this(number, given, allHaveCome, next, transfers, Value.NO_TIME, Value.NO_TIME);
     }
 
     /** The leader's. */
@@ -58,7 +60,7 @@ public record LeaseGrant(
         out.u64(allHaveCome.value());
         out.u64(next.number());
         transfers.encode(out);
-        MessageFields.putTime(out, clusterMillis);
+        MessageFields.putTimes(out, clusterMillis, majorityMillis);
     }
 
     static LeaseGrant decode(Epoch epoch, Input in) throws MalformedException {
@@ -67,6 +69,13 @@ public record LeaseGrant(
         Epoch allHaveCome = new Epoch(in.u64());
         LogSlot next = new LogSlot(in.u64());
         TransferStatus transfers = TransferStatus.decode(epoch, MAX_RUNNING, in);
-        return new LeaseGrant(number, given, allHaveCome, next, transfers, MessageFields.time(in));
+        return new LeaseGrant(
+                number,
+                given,
+                allHaveCome,
+                next,
+                transfers,
+                MessageFields.time(in),
+                MessageFields.time(in));
     }
 }

@@ -203,10 +203,13 @@ final class MessageFields {
         return count;
     }
 
-    /** Appends a time as a message's last field, unless it is {@link Value#NO_TIME}. */
-    static void putTime(Output out, long millis) {
-        if (millis != Value.NO_TIME) {
-            out.u64(millis);
+    /** Appends two times as a message's last fields, and omits a trailing {@link Value#NO_TIME}. */
+    static void putTimes(Output out, long first, long second) {
+        if (first != Value.NO_TIME || second != Value.NO_TIME) {
+            out.u64(first);
+        }
+        if (second != Value.NO_TIME) {
+            out.u64(second);
         }
     }
 

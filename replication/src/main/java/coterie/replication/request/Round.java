@@ -320,17 +320,6 @@ final class Round {
         return List.copyOf(counted);
     }
 
-    /** Whether each primary has answered for itself. */
-    boolean haveAllPrimariesAnswered() {
-        for (NodeId primary : primaries) {
-            ReplicaReport report = reportOn(primary);
-            if (report == null || !report.replica().isPrimary() || !mayCount(report.state())) {
-                return false;
-            }
-        }
-        return true;
-    }
-
     private boolean mayCount(ReplicaState state) {
         return state == ReplicaState.OK
                 || (state == ReplicaState.UNVERIFIED && quorum().isSloppy());

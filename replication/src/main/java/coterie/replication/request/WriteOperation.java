@@ -103,7 +103,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                         request.seen(),
                         shard().environment().wallMillis(),
                         terms.copies(),
-                        shard().clusterClock().millis()));
+                        // A request id must outlive a step of the clocks.
+                        update.hasRequestId()
+                                ? shard().clusterClock().latestMillis()
+                                : shard().clusterClock().millis()));
     }
 
     private void begin() {

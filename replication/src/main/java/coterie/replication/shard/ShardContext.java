@@ -93,7 +93,12 @@ public final class ShardContext {
     /** How long a tombstone of the key must stay for its bucket's feed, or 0 without a feed. */
     public long feedRetentionMillis(Key key) {
         long millis = rings.bucket(key.bucket()).changesMillis();
-        return millis == 0 ? 0 : millis + settings.repair().tombstoneMinAgeMillis();
+        // Tombstones age by the wall clock, but cursors by cluster time.
+        return millis == 0
+                ? 0
+                : millis
+                        + settings.repair().tombstoneMinAgeMillis()
+                        + node.clock().steppedAheadMillis();
     }
 
     public RecordMemoryUsage heldRecords() {

@@ -1,5 +1,6 @@
 package coterie.replication.strong;
 
+import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.RequestTrace;
@@ -42,6 +43,7 @@ final class StrongCoordinator {
     private final ReceiptArchive archive;
     private final ForwardedRequests forwarded;
     private final KeyQueues queues;
+    private final ProposerSelector selector;
 
     StrongCoordinator(ShardContext shard, Proposers proposers, TransactionCleanup cleanup) {
         this.cleanup = cleanup;
@@ -49,6 +51,7 @@ final class StrongCoordinator {
         this.proposers = proposers;
         this.archive = new ReceiptArchive(shard, proposers);
         this.queues = new KeyQueues(shard.environment(), cleanup, this::proposeHere);
+        this.selector = new ProposerSelector(shard);
         this.forwarded = new ForwardedRequests(shard);
     }
 
@@ -99,26 +102,50 @@ final class StrongCoordinator {
         Proposal proposal =
                 new Proposal(
                         new RegisterOperation.Read(request.fence()),
-                        outcome -> listener.accept(told(request, outcome, Map.of())));
+                        outcome -> {
+                            if (outcome instanceof RegisterResult.NoTime) {
+                                selector.avoid(shard.self());
+                                propose(until(deadline, request), listener);
+                            } else {
+                                listener.accept(told(request, outcome, Map.of()));
+                            }
+                        });
         proposers.look(
                 request.key(),
                 proposal,
                 request.timeoutNanos(),
                 request.trace(),
                 ages,
-                () -> {
-                    long left = Math.max(1, deadline - shard.environment().nanos());
-                    read(request.within(left), looks - 1, ages, listener);
-                });
+                () -> read(until(deadline, request), looks - 1, ages, listener));
     }
 
     private void propose(StrongRequest request, Consumer<RegisterOutcome> listener) {
-        Deque<NodeId> candidates = StrongForwardOperation.candidates(shard, request.key());
-        if (shard.self().equals(candidates.peek())) {
-            queues.propose(request, listener);
-        } else {
-            new StrongForwardOperation(shard, request, candidates, listener).start();
+        Deque<NodeId> candidates = selector.candidates(request.key());
+        if (!shard.self().equals(candidates.peek())) {
+            new StrongForwardOperation(shard, request, selector, candidates, listener).start();
+            return;
         }
+        long deadline = shard.environment().nanos() + request.timeoutNanos();
+        queues.propose(
+                request,
+                outcome -> {
+                    if (outcome instanceof Failure.NotReady && candidates.size() > 1) {
+                        selector.avoid(candidates.remove());
+                        new StrongForwardOperation(
+                                        shard,
+                                        until(deadline, request),
+                                        selector,
+                                        candidates,
+                                        listener)
+                                .start();
+                    } else {
+                        listener.accept(outcome);
+                    }
+                });
+    }
+
+    private StrongRequest until(long deadline, StrongRequest request) {
+        return request.within(Math.max(1, deadline - shard.environment().nanos()));
     }
 
     /** Proposes what another node was asked. A read may be answered twice, a change may not. */

@@ -12,10 +12,8 @@ import coterie.replication.shard.Event;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.PendingCalls;
 import coterie.replication.shard.ShardContext;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
-import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.Map;
 import java.util.TreeMap;
@@ -44,6 +42,7 @@ final class StrongForwardOperation extends Operation<RegisterOutcome>
     private static final int RESPONSE_SHARE = 20;
 
     private final StrongRequest request;
+    private final ProposerSelector selector;
     private final Deque<NodeId> candidates;
     private final Map<NodeId, ReplicaState> states = new TreeMap<>();
 
@@ -56,19 +55,13 @@ final class StrongForwardOperation extends Operation<RegisterOutcome>
     StrongForwardOperation(
             ShardContext shard,
             StrongRequest request,
+            ProposerSelector selector,
             Deque<NodeId> candidates,
             Consumer<RegisterOutcome> listener) {
         super(shard, request.timeoutNanos(), request.trace(), listener);
         this.request = request;
+        this.selector = selector;
         this.candidates = candidates;
-    }
-
-    /** Who may propose the key's changes now, in the order in which they are tried. */
-    static Deque<NodeId> candidates(ShardContext shard, Key key) {
-        Deque<NodeId> candidates =
-                new ArrayDeque<>(StrongPlacement.electorate(shard, key).lists().getFirst());
-        candidates.removeIf(node -> !node.equals(shard.self()) && !shard.isInReach(node));
-        return candidates;
     }
 
     void start() {
@@ -79,7 +72,7 @@ final class StrongForwardOperation extends Operation<RegisterOutcome>
     private void tryNext() {
         NodeId next = candidates.poll();
         if (next == null) {
-            candidates.addAll(candidates(shard(), request.key()));
+            candidates.addAll(selector.candidates(request.key()));
             after(PAUSE_NANOS, this::tryNext);
         } else if (shard().latencies().wasJustHeard(next, shard().environment().nanos())) {
             handTo(next);
@@ -159,6 +152,11 @@ final class StrongForwardOperation extends Operation<RegisterOutcome>
     @Override
     public void answered(NodeId from, RegisterReply.ProposeReply reply) {
         holders--;
+        if (reply.outcome() instanceof Failure.NotReady && !candidates.isEmpty()) {
+            selector.avoid(from);
+            lose(from, ReplicaState.NOT_READY);
+            return;
+        }
         tracer().heard(from, ReplicaState.OK);
         finish(reply.outcome() instanceof Failure && mayHaveBegun() ? notMet() : reply.outcome());
     }

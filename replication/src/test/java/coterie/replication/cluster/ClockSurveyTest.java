@@ -2,14 +2,14 @@ package coterie.replication.cluster;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
 import coterie.storage.version.Value;
-import java.util.Set;
+import java.util.SortedMap;
 import java.util.SplittableRandom;
-import java.util.TreeSet;
-import java.util.stream.Collectors;
+import java.util.TreeMap;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
@@ -17,10 +17,36 @@ class ClockSurveyTest {
     private static final long NOW = 1_800_000_000_000L;
     private static final long SECOND_NANOS = 1_000_000_000L;
 
-    private static Set<NodeId> members(int count) {
-        return IntStream.range(0, count)
-                .mapToObj(i -> new NodeId("n" + i))
-                .collect(Collectors.toCollection(TreeSet::new));
+    private static SortedMap<NodeId, MemberState> members(int active) {
+        return members(active, 0);
+    }
+
+    private static SortedMap<NodeId, MemberState> members(int active, int standbys) {
+        SortedMap<NodeId, MemberState> members = new TreeMap<>();
+        for (int i = 0; i < active + standbys; i++) {
+            members.put(new NodeId("n" + i), i < active ? MemberState.ACTIVE : MemberState.STANDBY);
+        }
+        return members;
+    }
+
+    @Test
+    void standbysNeitherBlockNorOutvoteTheMembersThatStoreData() {
+        ClockSurvey survey = new ClockSurvey();
+        IntStream.range(0, 2).forEach(i -> survey.heard(new NodeId("n" + i), NOW, 0));
+        assertThat(survey.clusterMillis(members(3, 4), SECOND_NANOS, 0)).isEqualTo(NOW);
+
+        IntStream.range(3, 7).forEach(i -> survey.heard(new NodeId("n" + i), 2 * NOW, 0));
+        assertThat(survey.clusterMillis(members(3, 4), SECOND_NANOS, 0)).isEqualTo(NOW);
+    }
+
+    @Test
+    void aStandbyBreaksATie() {
+        ClockSurvey survey = new ClockSurvey();
+        survey.heard(new NodeId("n0"), NOW, 0);
+        assertThat(survey.clusterMillis(members(2, 1), SECOND_NANOS, 0)).isEqualTo(Value.NO_TIME);
+
+        survey.heard(new NodeId("n2"), NOW, 0);
+        assertThat(survey.clusterMillis(members(2, 1), SECOND_NANOS, 0)).isEqualTo(NOW);
     }
 
     @Test

@@ -33,6 +33,7 @@ import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
 import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.util.BitSet;
 import java.util.HexFormat;
 import java.util.List;
@@ -293,8 +294,11 @@ class MessageLayoutTest {
                         + running;
         assertLayout(new RingReport(0xAB, transfers), "a1" + head + "00000000000000ab" + body);
         assertLayout(
-                new RingReport(0xAB, transfers, 1L << 40),
+                new RingReport(0xAB, transfers, 1L << 40, Value.NO_TIME),
                 "a1" + head + "00000000000000ab" + body + "0000010000000000");
+        assertLayout(
+                new RingReport(0xAB, transfers, Value.NO_TIME, 1L << 40),
+                "a1" + head + "00000000000000ab" + body + "8000000000000000" + "0000010000000000");
         assertLayout(
                 new LeaseGrant(0xAB, true, new Epoch(4), new LogSlot(7), transfers),
                 "a2"

@@ -45,7 +45,7 @@ final class Understudy implements MetadataLogListener, RingPort {
                 new FakeEnvironment(
                         rehearsal.time, chance, (to, message) -> rehearsal.send(self, to, message));
         environment.setClock(chance.nextLong(), new Clock(chance.nextInt(-10_000, 10_000)));
-        this.clock = new ClusterClock(environment::nanos);
+        this.clock = new ClusterClock(environment);
         this.metadataLog = new MetadataLog(self, found, this::save, environment, this);
         this.duties =
                 new RingController(

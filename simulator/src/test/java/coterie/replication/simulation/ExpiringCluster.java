@@ -97,6 +97,10 @@ final class ExpiringCluster {
         cluster.schedule().time().pass(millis);
     }
 
+    void setClocks(long skewMillis) {
+        machines.forEach(machine -> machine.setClockSkewMillis(skewMillis));
+    }
+
     void restart(int index) {
         machines.get(index).crash();
         machines.get(index).start();

@@ -79,7 +79,7 @@ final class ExpiryInterceptor implements Interceptor {
         }
         return switch (message) {
             case RingReport report when fault == ExpiryFault.TRUSTS_JUMPED ->
-                    new RingReport(report.number(), report.transfers(), wall(from));
+                    new RingReport(report.number(), report.transfers(), wall(from), wall(from));
             case LeaseGrant grant when fault == ExpiryFault.MEDIAN_OF_HEARD ->
                     new LeaseGrant(
                             grant.number(),
@@ -87,6 +87,7 @@ final class ExpiryInterceptor implements Interceptor {
                             grant.allHaveCome(),
                             grant.next(),
                             grant.transfers(),
+                            wall(to),
                             wall(to));
             case PeerReply.ReadReply reply when fault == ExpiryFault.HIDES_FIRST ->
                     new PeerReply.ReadReply(

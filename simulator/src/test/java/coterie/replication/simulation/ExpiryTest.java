@@ -74,8 +74,7 @@ class ExpiryTest {
                 nodes -> oneWrongClock(nodes, OUTSIDER, YEAR_MILLIS), ExpiryFault.STRONG_OWN_CLOCK),
         ALL_CLOCKS_JUMP_AHEAD(
                 nodes -> allClocksJump(nodes, YEAR_MILLIS), ExpiryFault.TRUSTS_JUMPED),
-        ALL_CLOCKS_JUMP_BACK(
-                nodes -> allClocksJump(nodes, -YEAR_MILLIS), ExpiryFault.TRUSTS_JUMPED),
+        ALL_CLOCKS_JUMP_BACK(ExpiryTest::allClocksJumpBackAndReturn, ExpiryFault.TRUSTS_JUMPED),
         VALUES_EXPIRE_ON_TIME(
                 nodes -> expireOnTime(nodes, 0, () -> {}),
                 ExpiryFault.NO_MARGIN,
@@ -143,7 +142,13 @@ class ExpiryTest {
     }
 
     private static void allClocksJump(ExpiringCluster nodes, long millis) {
-        expireOnTime(nodes, 0, () -> nodes.machines.forEach(one -> one.setClockSkewMillis(millis)));
+        expireOnTime(nodes, 0, () -> nodes.setClocks(millis));
+    }
+
+    private static void allClocksJumpBackAndReturn(ExpiringCluster nodes) {
+        nodes.setClocks(-YEAR_MILLIS);
+        nodes.pass(5_000);
+        expireOnTime(nodes, 0, () -> nodes.setClocks(0));
     }
 
     private static void expireOnTime(ExpiringCluster nodes, int writer, Runnable meanwhile) {
@@ -277,6 +282,14 @@ class ExpiryTest {
         nodes.putStrong(0, value);
         nodes.machines.get(0).setClockSkewMillis(YEAR_MILLIS);
         loseTime(nodes, 0);
+        // It is the key's first primary, so the others have to propose in its place.
+        for (int node = 0; node <= OUTSIDER; node++) {
+            nodes.putStrong(node, value);
+            assertThat(nodes.strong(node, null)).isInstanceOf(StrongOutcome.Found.class);
+        }
+        nodes.interceptor.loses = (_, message) -> message instanceof LeaseGrant;
+        nodes.restart(1);
+        nodes.restart(2);
         assertThat(nodes.strong(0, null)).isEqualTo(Failure.NotReady.NO_CLUSTER_TIME);
         assertThat(nodes.strong(1, new StrongRequest.Change(Condition.Absent.ABSENT, value)))
                 .isEqualTo(Failure.NotReady.NO_CLUSTER_TIME);
@@ -303,7 +316,8 @@ class ExpiryTest {
         nodes.putStrong(0, nodes.value(0, "a", 1_000));
         nodes.interceptor.loses = (_, message) -> message instanceof LeaseGrant;
         nodes.pass(100);
-        nodes.node(1).clock().granted(nodes.node(1).clusterMillis() - 2_000);
+        long behind = nodes.node(1).clusterMillis() - 2_000;
+        nodes.node(1).clock().granted(behind, behind);
         nodes.pass(1_000);
         assertThat(nodes.strong(1, null)).isInstanceOf(StrongOutcome.Found.class);
         assertThat(nodes.strong(OUTSIDER, null)).isEqualTo(StrongOutcome.Absent.ABSENT);

@@ -1,0 +1,49 @@
+package coterie.replication.strong;
+
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Orders the nodes that may propose for a strong key. All nodes use the same order, so proposers
+ * rarely compete.
+ */
+final class ProposerSelector {
+
+    /**
+     * How long a node comes last after it could not serve a key. Each attempt disturbs the node
+     * that can.
+     */
+    private static final long AVOID_NANOS = 3_000_000_000L;
+
+    private final ShardContext shard;
+    private final Map<NodeId, Long> avoidedUntilNanos = new TreeMap<>();
+
+    ProposerSelector(ShardContext shard) {
+        this.shard = shard;
+    }
+
+    /** The key's reachable primaries, in the order in which they are tried. */
+    Deque<NodeId> candidates(Key key) {
+        Deque<NodeId> candidates =
+                new ArrayDeque<>(StrongPlacement.electorate(shard, key).lists().getFirst());
+        candidates.removeIf(node -> !node.equals(shard.self()) && !shard.isInReach(node));
+        if (!avoidedUntilNanos.isEmpty()) {
+            avoidedUntilNanos.values().removeIf(until -> shard.environment().nanos() - until >= 0);
+            List<NodeId> last = candidates.stream().filter(avoidedUntilNanos::containsKey).toList();
+            candidates.removeAll(last);
+            candidates.addAll(last);
+        }
+        return candidates;
+    }
+
+    /** The node was not ready for a key, for example for lack of cluster time. */
+    void avoid(NodeId node) {
+        avoidedUntilNanos.put(node, shard.environment().nanos() + AVOID_NANOS);
+    }
+}
