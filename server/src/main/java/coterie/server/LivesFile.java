@@ -31,7 +31,10 @@ final class LivesFile {
     static RunHistory find(DurableFile file) throws StartException {
         try {
             return switch (file.read()) {
-                case DurableFile.Sound sound -> RunHistory.decode(sound.bytes());
+                case DurableFile.Sound sound -> {
+                    RunHistory found = RunHistory.decode(sound.bytes());
+                    yield file.isCopy() ? found.copied() : found;
+                }
                 case DurableFile.Damaged _ -> nothing("it is corrupt");
                 case DurableFile.Absent _ -> RunHistory.NONE;
             };

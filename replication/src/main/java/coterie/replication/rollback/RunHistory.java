@@ -40,6 +40,9 @@ public record RunHistory(
 
     private static final int FORMAT = 2;
 
+    /** The identities of real directories are odd. */
+    private static final long COPIED = -2;
+
     public RunHistory {
         own = List.copyOf(own);
         others = Collections.unmodifiableSortedMap(new TreeMap<>(others));
@@ -92,6 +95,11 @@ public record RunHistory(
     /** The directory is known to be current with these files. */
     RunHistory in(long fileIdentity) {
         return new RunHistory(own, others, since, fileIdentity);
+    }
+
+    /** The same in a copied file. It matches no directory until it is known to be current again. */
+    public RunHistory copied() {
+        return identity == 0 ? this : in(COPIED);
     }
 
     /** Without former members. */

@@ -9,17 +9,13 @@ import coterie.storage.core.Engine;
 import coterie.storage.core.StorageSettings;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
-import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.attribute.BasicFileAttributes;
-import java.nio.file.attribute.FileTime;
 import java.security.SecureRandom;
 import java.util.List;
 import java.util.SortedSet;
 import java.util.TreeSet;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.Semaphore;
-import java.util.concurrent.TimeUnit;
 import java.util.random.RandomGenerator;
 
 /**
@@ -120,13 +116,11 @@ public final class DataDirectory implements AutoCloseable {
 
     /**
      * A number, never 0, that survives renaming the directory but not copying it file by file. It
-     * is derived from the inode and creation time of the lock file, which is never written.
+     * is derived from the inode and creation time of the lock file, which is never written. A copy
+     * over the directory keeps it, so {@link #lives} has an identity too.
      */
     public long fileIdentity() throws IOException {
-        Path lock = path.resolve(LockedDirectory.LOCK_NAME);
-        long inode = ((Number) Files.getAttribute(lock, "unix:ino")).longValue();
-        FileTime created = Files.readAttributes(lock, BasicFileAttributes.class).creationTime();
-        return (inode * 0x9E37_79B9_7F4A_7C15L + created.to(TimeUnit.MICROSECONDS)) | 1;
+        return DurableFile.identityOf(path.resolve(LockedDirectory.LOCK_NAME));
     }
 
     /** The file for what this node knows of the cluster's agreement. */
@@ -136,7 +130,7 @@ public final class DataDirectory implements AutoCloseable {
 
     /** The file for what this node remembers of its own lives and of other members'. */
     public DurableFile lives() {
-        return new DurableFile(path, LIVES_NAME);
+        return DurableFile.stamped(path, LIVES_NAME);
     }
 
     /** The file for where this node was found at its last start. */

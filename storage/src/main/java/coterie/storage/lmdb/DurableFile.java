@@ -8,6 +8,10 @@ import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.nio.file.StandardCopyOption;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.BasicFileAttributes;
+import java.nio.file.attribute.FileTime;
+import java.util.Arrays;
+import java.util.concurrent.TimeUnit;
 import java.util.zip.CRC32C;
 
 /**
@@ -20,15 +24,31 @@ public final class DurableFile {
 
     private static final String UNFINISHED = ".tmp";
 
+    /** Precedes the identity at the end of a stamped file: "identity" in ASCII. */
+    private static final long STAMP_MARKER = 0x6964_656E_7469_7479L;
+
+    private static final int STAMP_BYTES = 2 * Long.BYTES;
+
     private final Path dir;
     private final String name;
+    private final boolean isStamped;
 
     /**
      * @param dir that exists
      */
     public DurableFile(Path dir, String name) {
+        this(dir, name, false);
+    }
+
+    private DurableFile(Path dir, String name, boolean isStamped) {
         this.dir = dir;
         this.name = name;
+        this.isStamped = isStamped;
+    }
+
+    /** A file that ends with its own identity in the file system, for {@link #isCopy}. */
+    static DurableFile stamped(Path dir, String name) {
+        return new DurableFile(dir, name, true);
     }
 
     /** The result of reading the file. */
@@ -46,6 +66,46 @@ public final class DurableFile {
 
     /** Reads the file. */
     public Content read() throws IOException {
+        Content content = readWhole();
+        return content instanceof Sound(byte[] bytes) && hasStamp(bytes)
+                ? new Sound(Arrays.copyOf(bytes, bytes.length - STAMP_BYTES))
+                : content;
+    }
+
+    /**
+     * Whether the contents were written to another file than the one that holds them now. Every
+     * write creates a new file, so this also detects older contents that were copied over it in
+     * place.
+     */
+    public boolean isCopy() throws IOException {
+        if (!(readWhole() instanceof Sound(byte[] bytes))) {
+            return false;
+        }
+        Path file = dir.resolve(name);
+        if (hasStamp(bytes)) {
+            return ByteBuffer.wrap(bytes).getLong(bytes.length - Long.BYTES) != identityOf(file);
+        }
+        // Older releases wrote no stamp. Most tools give a copy the original's modification time.
+        return creationTime(file).compareTo(Files.getLastModifiedTime(file)) > 0;
+    }
+
+    private boolean hasStamp(byte[] bytes) {
+        return isStamped
+                && bytes.length >= STAMP_BYTES
+                && ByteBuffer.wrap(bytes).getLong(bytes.length - STAMP_BYTES) == STAMP_MARKER;
+    }
+
+    /** A number, never 0, that is derived from a file's inode and creation time. */
+    static long identityOf(Path file) throws IOException {
+        long inode = ((Number) Files.getAttribute(file, "unix:ino")).longValue();
+        return (inode * 0x9E37_79B9_7F4A_7C15L + creationTime(file).to(TimeUnit.MICROSECONDS)) | 1;
+    }
+
+    private static FileTime creationTime(Path file) throws IOException {
+        return Files.readAttributes(file, BasicFileAttributes.class).creationTime();
+    }
+
+    private Content readWhole() throws IOException {
         byte[] all;
         try {
             all = Files.readAllBytes(dir.resolve(name));
@@ -64,9 +124,33 @@ public final class DurableFile {
 
     /** Puts these bytes in the place of what the file holds. They are durable when it returns. */
     public void write(byte[] bytes) throws IOException {
-        ByteBuffer all = ByteBuffer.allocate(Integer.BYTES + bytes.length);
-        all.putInt(checksum(bytes)).put(bytes).flip();
-        replace(dir, name, all);
+        if (!isStamped) {
+            replace(dir, name, withChecksum(bytes));
+            return;
+        }
+        replace(
+                dir,
+                name,
+                (path, file) -> {
+                    FileTime created = creationTime(path);
+                    ByteBuffer stamped =
+                            ByteBuffer.allocate(bytes.length + STAMP_BYTES)
+                                    .put(bytes)
+                                    .putLong(STAMP_MARKER)
+                                    .putLong(identityOf(path));
+                    writeAll(file, withChecksum(stamped.array()));
+                    // A file system without creation times reports the modification time instead.
+                    if (!creationTime(path).equals(created)) {
+                        Files.setLastModifiedTime(path, created);
+                    }
+                });
+    }
+
+    private static ByteBuffer withChecksum(byte[] bytes) {
+        return ByteBuffer.allocate(Integer.BYTES + bytes.length)
+                .putInt(checksum(bytes))
+                .put(bytes)
+                .flip();
     }
 
     private static int checksum(byte[] bytes) {
@@ -77,6 +161,20 @@ public final class DurableFile {
 
     /** Writes a whole file so that a crash leaves either all of it or what was there before. */
     public static void replace(Path dir, String name, ByteBuffer bytes) throws IOException {
+        replace(dir, name, (_, file) -> writeAll(file, bytes));
+    }
+
+    private static void writeAll(FileChannel file, ByteBuffer bytes) throws IOException {
+        while (bytes.hasRemaining()) {
+            file.write(bytes);
+        }
+    }
+
+    private interface ContentWriter {
+        void writeTo(Path path, FileChannel file) throws IOException;
+    }
+
+    private static void replace(Path dir, String name, ContentWriter contents) throws IOException {
         Path unfinished = dir.resolve(name + UNFINISHED);
         try (FileChannel file =
                 FileChannel.open(
@@ -84,9 +182,7 @@ public final class DurableFile {
                         StandardOpenOption.CREATE,
                         StandardOpenOption.TRUNCATE_EXISTING,
                         StandardOpenOption.WRITE)) {
-            while (bytes.hasRemaining()) {
-                file.write(bytes);
-            }
+            contents.writeTo(unfinished, file);
             file.force(true);
         }
         Files.move(unfinished, dir.resolve(name), StandardCopyOption.ATOMIC_MOVE);

@@ -163,7 +163,7 @@ public final class LockedDirectory implements AutoCloseable {
 
     /** The file for what the node remembers of its own lives and of other members'. */
     public DurableFile lives() {
-        return new DurableFile(path, DataDirectory.LIVES_NAME);
+        return DurableFile.stamped(path, DataDirectory.LIVES_NAME);
     }
 
     /** Whether it has fewer shards than were made in it. They would be made again, and empty. */
