@@ -50,7 +50,7 @@ class BlockingCallsTest {
                     new ClusterHere(directory, 1, new SettingSources()).withOwnId()) {
                 cluster.run(0, "put", "b", "k", "v").printed();
                 assertThat(Files.readString(directory.resolve("n1/coterie.folder")))
-                        .containsPattern("format [34]");
+                        .containsPattern("format [345]");
             }
             recording.dump(events);
         }

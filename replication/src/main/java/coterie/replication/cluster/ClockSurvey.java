@@ -6,6 +6,7 @@ import coterie.ring.NodeId;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -19,7 +20,7 @@ final class ClockSurvey {
     /** The largest difference between clocks that agree. */
     static final long AGREEMENT_MILLIS = 2_000;
 
-    private final SortedMap<NodeId, Reading> clocks = new TreeMap<>();
+    private final Map<NodeId, Reading> clocks = new TreeMap<>();
 
     /** A member has reported its wall clock, or {@link Value#NO_TIME}. */
     void heard(NodeId member, long wallMillis, long nowNanos) {

@@ -320,11 +320,6 @@ final class Round {
         return List.copyOf(counted);
     }
 
-    private boolean mayCount(ReplicaState state) {
-        return state == ReplicaState.OK
-                || (state == ReplicaState.UNVERIFIED && quorum().isSloppy());
-    }
-
     /** On what an answer rests that is given now. */
     QuorumReceipt evidence(NodeId coordinator, Epoch epoch) {
         return new QuorumReceipt(counted(), quorum().required(), coordinator, epoch);

@@ -39,11 +39,6 @@ final class BallotGenerator {
         }
     }
 
-    /** Marks all ballots that were generated so far as outdated. */
-    void outdateAll(long epoch) {
-        met(new Ballot(epoch, round + 1, 0));
-    }
-
     /** Whether a replica, such as a restarted one, has refused a whole range that includes it. */
     boolean isOutdated(Ballot ballot) {
         return bound.isAbove(ballot);

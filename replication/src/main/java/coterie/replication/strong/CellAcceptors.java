@@ -68,13 +68,22 @@ record CellAcceptors(long epoch, boolean isSettled, long wallMillis) {
         } else if (after != null && before == null) {
             new RegisterCell(wallMillis, after).putTo(cells, key);
         } else if (after != null && before != null && differ(before, after)) {
-            cells.replace(key, new RegisterCell(wallMillis, after).encoded());
+            cells.replace(
+                    key, new RegisterCell(changedMillis(ofKey, before, after), after).encoded());
         }
         cells.moveExpiry(key, expiryOf(before), expiryOf(after));
         if (after != null && (before == null || !before.ballot().equals(after.ballot()))) {
             cells.changed(key, () -> RegisterCell.stampOf(after.ballot()));
         }
         return answer;
+    }
+
+    /** A retry that only finds its receipt makes a promise, which must not postpone the purge. */
+    private long changedMillis(Cell ofKey, Register before, Register after) {
+        boolean isSameTombstone =
+                before.ballot().equals(after.ballot()) && after.state().mayBeForgotten();
+        RegisterCell stored = isSameTombstone ? RegisterCell.of(ofKey) : null;
+        return stored != null && stored.isAnswer() ? stored.storedMillis() : wallMillis;
     }
 
     private static long expiryOf(@Nullable Register register) {

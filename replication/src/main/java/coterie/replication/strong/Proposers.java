@@ -128,11 +128,6 @@ final class Proposers implements KeyProposer.Owner {
         ballots.met(accept.next());
     }
 
-    /** This node may have missed rounds of other proposers. */
-    void distrustCachedBallots() {
-        ballots.outdateAll(shard.epoch().value());
-    }
-
     /** The cached ballot is used once: the key is busy until {@link #idle} replaces the entry. */
     private KeyProposer resumed(Key key) {
         KeyProposer proposer = new KeyProposer(shard, replica, ballots, key, this);

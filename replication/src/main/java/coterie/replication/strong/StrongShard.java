@@ -262,7 +262,7 @@ public final class StrongShard {
 
     /** A member that may have missed votes is in reach again. */
     public void back() {
-        proposers.distrustCachedBallots();
+
         sweeps.soon();
     }
 

@@ -285,14 +285,15 @@ class SloppyRequestTest {
     }
 
     @Test
-    void aKeyOfWhichNoPrimaryHasEverHeardNeedsNoContext() {
+    void emptyRepliesOfAllPrimariesDoNotSatisfyAContext() {
         reads(ReplicaCount.Word.ONE, ShardFixture.written(1).context());
         answers(stayer);
-        assertThat(read).isEmpty();
-
         answers(leaver);
 
-        restsOn(primary(ShardFixture.ONE), primary(stayer), primary(leaver));
+        // The other members, which may hold a hint, stay silent.
+        stage.pass(TIMEOUT_NANOS / VirtualTime.MILLI);
+
+        assertThat(read).singleElement().isInstanceOf(Failure.QuorumNotMet.class);
     }
 
     @Test

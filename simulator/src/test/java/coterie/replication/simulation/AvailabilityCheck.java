@@ -310,7 +310,8 @@ final class AvailabilityCheck {
     }
 
     private Quorum.Kind anyKind() {
-        return Quorum.Kind.values()[random.nextInt(Quorum.Kind.values().length)];
+        List<Quorum.Kind> kinds = List.of(Quorum.Kind.values());
+        return kinds.get(random.nextInt(kinds.size()));
     }
 
     private static Key key(String name) {
