@@ -67,7 +67,6 @@ class DifferentialTest {
         int successes = 0;
         for (int seed = 0; seed < REQUESTS && differences.size() < 20; seed++) {
             RandomRequests.Request request = new RandomRequests(new SplittableRandom(seed)).next();
-            createItemBeforeRemoval(dynalite, request.body());
             JsonNode ours = normalize(request, cluster.call(request.operation(), request.body()));
             JsonNode theirs =
                     normalize(request, send(dynalite, request.operation(), request.body()));
@@ -87,16 +86,6 @@ class DifferentialTest {
         }
         assertThat(differences).isEmpty();
         assertThat(successes).isBetween(REQUESTS / 3, 2 * REQUESTS / 3);
-    }
-
-    /** Unlike DynamoDB, dynalite creates an item for an update that only deletes. */
-    private void createItemBeforeRemoval(URI dynalite, JsonNode body) throws IOException {
-        if (body.has("UpdateExpression")
-                && !body.get("UpdateExpression").asText().matches(".*(SET|ADD) .*")) {
-            ObjectNode emptyUpdate = body.<ObjectNode>deepCopy().retain("TableName", "Key");
-            cluster.call("UpdateItem", emptyUpdate);
-            send(dynalite, "UpdateItem", emptyUpdate);
-        }
     }
 
     private static ObjectNode send(URI dynalite, String operation, JsonNode body)

@@ -45,11 +45,11 @@ public record Update(Map<DocumentPath, Action> actions, PathTree targets, boolea
                 : OperandRules.typeOf(action.operand());
     }
 
-    /**
-     * Returns the updated item. An absent one is created from the key, unless the update only
-     * deletes.
-     */
+    /** Returns the updated item. If the old one is absent, the update starts from the key. */
     public Item apply(Item old, Item key) {
+        if (old.isEmpty() && !createsItem()) {
+            return old;
+        }
         Evaluator evaluator = new Evaluator(old.isEmpty() ? key : old);
         Map<DocumentPath, AttributeValue> operands = new HashMap<>();
         long assignedBytes = 0;
@@ -71,11 +71,12 @@ public record Update(Map<DocumentPath, Action> actions, PathTree targets, boolea
         if (updated.depth() > AttributeValue.MAX_DEPTH) {
             throw validation("Nesting Levels have exceeded supported limits");
         }
-        return old.isEmpty() && !createsItem() ? old : updated;
+        return updated;
     }
 
     private boolean createsItem() {
-        return actions.isEmpty()
+        return !isLegacy
+                || actions.isEmpty()
                 || actions.values().stream()
                         .anyMatch(action -> action.kind() == Kind.SET || action.kind() == Kind.ADD);
     }
