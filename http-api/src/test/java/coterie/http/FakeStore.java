@@ -14,6 +14,7 @@ import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
+import coterie.replication.cluster.ClockStatus;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
 import coterie.replication.cluster.MetadataLogView;
@@ -84,6 +85,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     public volatile long writeNanos;
 
     public volatile long clusterMillis = Value.NO_TIME;
+    public volatile ClockStatus clockStatus = ClockStatus.HEALTHY;
 
     private ClusterMetadata agreed;
     private @Nullable ClusterMetadata ahead;
@@ -238,6 +240,11 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     @Override
     public long clusterMillis() {
         return clusterMillis;
+    }
+
+    @Override
+    public ClockStatus clockStatus() {
+        return clockStatus;
     }
 
     @Override

@@ -168,7 +168,10 @@ public final class BucketRoutes {
         }
         long nowMillis = cluster.clusterMillis();
         if (nowMillis != Value.NO_TIME) {
-            return new Command.SetBucket(set.bucket(), set.properties(), set.forgets(), nowMillis);
+            // After a step of the clocks, cursors go by the earlier of the two times.
+            long cursorMillis = nowMillis - 1_000 * Math.abs(cluster.clockStatus().stepSeconds());
+            return new Command.SetBucket(
+                    set.bucket(), set.properties(), set.forgets(), cursorMillis);
         }
         long before = cluster.agreed().bucket(set.bucket()).changesMillis();
         if (before != 0 && before < wanted) {

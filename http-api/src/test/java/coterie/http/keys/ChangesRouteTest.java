@@ -15,6 +15,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.cluster.ClockStatus;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -259,5 +260,17 @@ class ChangesRouteTest {
         api.store.clusterMillis = Value.NO_TIME;
         assertProblem(api.put("/v1/buckets/b", "{\"changes\":\"9d\"}"), 503, "cluster time");
         assertThat(feedIdAfterSetting("1d")).isNotEqualTo(second);
+    }
+
+    @Test
+    void aRetentionThatIsRaisedAfterAStepOfTheClocksExpiresNoCursor() {
+        api.store.agree(new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
+        api.store.clusterMillis = TimeUnit.DAYS.toMillis(130);
+        api.store.clockStatus = new ClockStatus(false, false, TimeUnit.DAYS.toSeconds(30), 0);
+
+        assertThat(feedIdAfterSetting("1d")).isEqualTo(feedIdAfterSetting("7d"));
+
+        assertThat(api.store.agreed().bucket("b").oldestCursorMillis())
+                .isEqualTo(TimeUnit.DAYS.toMillis(99));
     }
 }
