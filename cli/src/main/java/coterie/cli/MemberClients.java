@@ -27,7 +27,9 @@ record MemberClients(ApiClient any, List<ApiClient> given) {
         String obstacle = address + " leads to another node";
         try {
             ApiClient announced = any.at(address);
-            if (idOf(announced).equals(id) && isSameCluster(announced, any)) {
+            if (!isSameCluster(announced, any)) {
+                obstacle = address + " belongs to another cluster";
+            } else if (idOf(announced).equals(id)) {
                 return announced;
             }
         } catch (ProblemException | UnreachableException e) {

@@ -33,7 +33,7 @@ class ExportIndexTest {
      * Starts a node without buckets, and returns its address.
      *
      * @param id of its cluster, by how often it has been asked before
-     * @param member the address of the one member that it names
+     * @param member the address of n2, or empty if this node is n2
      */
     private String node(IntFunction<String> id, String member) throws IOException {
         HttpServer node =
@@ -43,10 +43,13 @@ class ExportIndexTest {
                 "/",
                 exchange -> {
                     byte[] body =
-                            ("{'cluster':'%s','members':[{'id':'n2','http':'%s',"
+                            ("{'id':'%s','cluster':'%s','members':[{'id':'n2','http':'%s',"
                                             + "'state':'up','reachable':true}],"
                                             + "'ordinary':[],'strong':[],'configured':[]}")
-                                    .formatted(id.apply(asked.getAndIncrement()), member)
+                                    .formatted(
+                                            member.isEmpty() ? "n2" : "n1",
+                                            id.apply(asked.getAndIncrement()),
+                                            member)
                                     .replace('\'', '"')
                                     .getBytes(UTF_8);
                     exchange.sendResponseHeaders(200, body.length);
