@@ -42,6 +42,7 @@ final class DevCommand implements Subcommand {
 
     private static final int MAX_NODES = 64;
     private static final int MAX_PORT = 65_535;
+    private static final String PROMPT_COMMANDS = "kill NODE, start NODE, status, quit";
 
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
@@ -119,11 +120,28 @@ final class DevCommand implements Subcommand {
         Logging.flush();
         System.out.println("ready " + String.join(" ", cluster.urls()));
         System.out.flush();
+        if (ChangeWatch.isTerminal()) {
+            printFirstSteps(cluster.urls());
+        }
         Thread prompt = new Thread(() -> takeCommands(cluster, end), "prompt");
         prompt.setDaemon(true);
         prompt.start();
         end.await();
         return 0;
+    }
+
+    private static void printFirstSteps(List<String> urls) {
+        System.err.printf(
+                """
+
+                Console: %1$s/
+                In another shell, write a value and read it:
+                    curl -X PUT -H 'Content-Type: text/plain' -d hello %1$s/v1/kv/greetings/first
+                    curl %2$s/v1/kv/greetings/first
+                Commands to type here: %3$s (for example: kill n1)
+
+                """,
+                urls.getFirst(), urls.getLast(), PROMPT_COMMANDS);
     }
 
     private Path temporary() {
@@ -178,7 +196,7 @@ final class DevCommand implements Subcommand {
         } else if (words[0].equals("start") && node != null) {
             start(node, cluster);
         } else {
-            System.out.println("commands: kill NODE, start NODE, status, quit");
+            System.out.println("commands: " + PROMPT_COMMANDS);
         }
         System.out.flush();
     }

@@ -2,6 +2,7 @@ package coterie.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import coterie.config.Settings;
 import coterie.server.HostContext;
@@ -245,6 +246,24 @@ class LauncherTest {
         Path temporary = Files.createDirectory(dir.resolve("tmp"));
         assertThat(startAndStop(temporary).out()).startsWith("ready http://127.0.0.1:");
         assertThat(temporary).isEmptyDirectory();
+    }
+
+    @Test
+    void devPrintsItsFirstStepsToStandardErrorOnATerminal() throws Exception {
+        assumeTrue(shell(SCRIPT, Map.of(), "script --version").status() == 0, "needs util-linux");
+        String line =
+                """
+                export LAUNCHER="$0" SHELL=/bin/sh
+                echo quit | script -qec '"$LAUNCHER" dev --nodes 1 --http-port 0 2>steps' /dev/null
+                """;
+
+        List<String> terminal = shell(SCRIPT, thisBuild(""), line).printed().lines().toList();
+
+        assertThat(terminal.getLast()).startsWith("ready ");
+        String url = terminal.getLast().substring("ready ".length());
+        assertThat(dir.resolve("steps"))
+                .content()
+                .contains("Console: " + url + "/\n", "curl " + url + "/v1/kv/", "kill NODE");
     }
 
     /** A Java that says what it is told, a word on a line. */
