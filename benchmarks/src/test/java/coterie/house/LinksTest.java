@@ -4,16 +4,14 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import java.io.IOException;
 import java.io.UncheckedIOException;
-import java.nio.file.FileVisitResult;
-import java.nio.file.FileVisitor;
 import java.nio.file.Files;
 import java.nio.file.Path;
-import java.nio.file.SimpleFileVisitor;
-import java.nio.file.attribute.BasicFileAttributes;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Locale;
+import java.util.Map;
 import java.util.Set;
+import java.util.TreeMap;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Collectors;
@@ -102,36 +100,33 @@ class LinksTest {
         private static final Pattern CODE =
                 Pattern.compile("(?m)^```(?s:.*?)^```|^ {4}.*$|`[^`\n]+`");
         private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
-        private static final Set<String> NOT_OURS = Set.of(".git", "target", "node_modules");
         private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
 
+        /** Follows links instead of listing directories, which may hold a user's own files. */
         static List<Page> all() {
-            List<Page> pages = new ArrayList<>();
-            FileVisitor<Path> visitor =
-                    new SimpleFileVisitor<>() {
-                        @Override
-                        public FileVisitResult preVisitDirectory(
-                                Path directory, BasicFileAttributes attributes) {
-                            return NOT_OURS.contains(String.valueOf(directory.getFileName()))
-                                    ? FileVisitResult.SKIP_SUBTREE
-                                    : FileVisitResult.CONTINUE;
-                        }
+            Map<Path, Page> pages = new TreeMap<>();
+            for (String start : List.of("README.md", "CHANGELOG.md", "samples/README.md")) {
+                collect(Repository.ROOT.resolve(start), pages);
+            }
+            return List.copyOf(pages.values());
+        }
 
-                        @Override
-                        public FileVisitResult visitFile(Path file, BasicFileAttributes attributes)
-                                throws IOException {
-                            if (file.toString().endsWith(".md")) {
-                                pages.add(new Page(file, Files.readString(file)));
-                            }
-                            return FileVisitResult.CONTINUE;
-                        }
-                    };
+        private static void collect(Path path, Map<Path, Page> pages) {
+            Page page;
             try {
-                Files.walkFileTree(Repository.ROOT, visitor);
+                page = new Page(path, Files.readString(path));
             } catch (IOException e) {
                 throw new UncheckedIOException(e);
             }
-            return List.copyOf(pages);
+            pages.put(path, page);
+            for (String link : page.links()) {
+                Path target = path.resolveSibling(link.split("#", 2)[0]).normalize();
+                if (target.toString().endsWith(".md")
+                        && Files.isRegularFile(target)
+                        && !pages.containsKey(target)) {
+                    collect(target, pages);
+                }
+            }
         }
 
         /** Where its links lead; what stands in code is no link. */

@@ -2,9 +2,6 @@ package coterie.house;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;
@@ -15,7 +12,6 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.regex.Pattern;
-import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /** Keeps house in every Java source of the repository, tests included. */
@@ -43,30 +39,6 @@ class TidyTest {
     private static final Pattern COMMENTED_OUT =
             Pattern.compile(
                     "^(import [\\w.*]+;|package [\\w.]+;|@Override|return\\b.*;|[})]+;?|.*[)\\w] ?\\{|.*[=(].*;)$");
-
-    private static final Set<String> TOP =
-            Set.of(
-                    "README.md",
-                    "pom.xml",
-                    "coterie",
-                    "docs",
-                    "samples",
-                    "CHANGELOG.md",
-                    "CONTRIBUTING.md",
-                    "LICENSE",
-                    "ring",
-                    "consensus",
-                    "storage",
-                    "replication",
-                    "simulator",
-                    "dynamodb",
-                    "client",
-                    "packaging",
-                    "http-api",
-                    "server",
-                    "cli",
-                    "benchmarks",
-                    "target");
 
     private static final List<Source> SOURCES = Source.parse(Repository.sources());
 
@@ -183,16 +155,6 @@ class TidyTest {
             }
         }
         assertThat(packages).allMatch(name -> marked.getOrDefault(name, false));
-    }
-
-    @Test
-    void theTopHoldsLittleElseThanTheModules() throws IOException {
-        try (Stream<Path> top = Files.list(Repository.ROOT)) {
-            assertThat(
-                            top.map(entry -> entry.getFileName().toString())
-                                    .filter(name -> !name.startsWith(".")))
-                    .isSubsetOf(TOP);
-        }
     }
 
     private interface Offence {
