@@ -1,5 +1,8 @@
 package coterie.benchmarks;
 
+import coterie.benchmarks.components.PartsCommand;
+import coterie.benchmarks.endtoend.OutsideCommand;
+import coterie.benchmarks.endtoend.PeersCommand;
 import coterie.benchmarks.growth.GrowthCommand;
 import coterie.benchmarks.harness.BenchmarkCommand;
 import coterie.benchmarks.harness.ProgressPrinter;
@@ -17,11 +20,8 @@ import coterie.benchmarks.load.RunResult;
 import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantOptions;
-import coterie.benchmarks.outside.OutsideCommand;
-import coterie.benchmarks.outside.PeersCommand;
-import coterie.benchmarks.parts.PartsCommand;
-import coterie.benchmarks.prices.PricesCommand;
-import coterie.benchmarks.prices.StalenessCommand;
+import coterie.benchmarks.quorums.PricesCommand;
+import coterie.benchmarks.quorums.StalenessCommand;
 import coterie.benchmarks.repair.ExchangeCommand;
 import coterie.benchmarks.repair.UpkeepCommand;
 import coterie.benchmarks.report.ReportCommand;

@@ -8,7 +8,7 @@
  * coterie.benchmarks.micro.PaxosDecisionBenchmark} measures a decision of the metadata log.
  *
  * <p>{@code docs/benchmarks.md} explains how to run them. They must not use sockets, files or
- * threads; {@code coterie.benchmarks.parts} measures those.
+ * threads; {@code coterie.benchmarks.components} measures those.
  */
 @NullMarked
 package coterie.benchmarks.micro;

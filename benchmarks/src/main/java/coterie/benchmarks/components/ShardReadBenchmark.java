@@ -1,0 +1,57 @@
+package coterie.benchmarks.components;
+
+import coterie.storage.RecordLookup;
+import java.io.IOException;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Measurement;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OutputTimeUnit;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.Setup;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
+import org.openjdk.jmh.annotations.Warmup;
+
+/** Measures a 1 KiB read from a shard whose data is in the page cache. */
+@State(Scope.Thread)
+@BenchmarkMode(Mode.AverageTime)
+@OutputTimeUnit(TimeUnit.MICROSECONDS)
+@Warmup(iterations = 2, time = 1)
+@Measurement(iterations = 3, time = 1)
+@Fork(1)
+public class ShardReadBenchmark {
+    private @Nullable TempShard shard;
+
+    /** Made by JMH. */
+    public ShardReadBenchmark() {}
+
+    /** Makes the shard. */
+    @Setup
+    public void make() throws IOException, InterruptedException {
+        shard = TempShard.make(false);
+    }
+
+    /** Deletes it. */
+    @TearDown
+    public void delete() throws IOException, InterruptedException {
+        present().close();
+    }
+
+    /** A read. */
+    @Benchmark
+    public @Nullable RecordLookup read() throws InterruptedException {
+        return present().read();
+    }
+
+    private TempShard present() {
+        TempShard present = shard;
+        if (present == null) {
+            throw new IllegalStateException("no shard was made");
+        }
+        return present;
+    }
+}

@@ -1,0 +1,151 @@
+package coterie.benchmarks.components;
+
+import coterie.benchmarks.harness.TempDirectory;
+import coterie.ring.ClusterId;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
+import coterie.storage.Change;
+import coterie.storage.CoordinatedWrite;
+import coterie.storage.RecordLookup;
+import coterie.storage.SiblingLimits;
+import coterie.storage.Slot;
+import coterie.storage.StorageEngine;
+import coterie.storage.UpdateListener;
+import coterie.storage.UpdateOutcome;
+import coterie.storage.core.Durability;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.lmdb.DataDirectory;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.atomic.AtomicReferenceArray;
+import org.jspecify.annotations.Nullable;
+
+/** An LMDB shard in a temporary directory, filled with records of 1 KiB. Not thread-safe. */
+final class TempShard {
+
+    static final int KEYS = 20_000;
+
+    private static final int VALUE_BYTES = 1024;
+    private static final int PARTITIONS = 64;
+    private static final int COPIES = 3;
+    private static final int FILLED_AT_ONCE = 500;
+    private static final long WRITTEN_AT_MILLIS = 1_795_000_000_000L;
+    private static final Duration SYNC_INTERVAL = Duration.ofMillis(200);
+    private static final SiblingLimits LIMITS = new SiblingLimits(100, 10L << 20);
+
+    private final TempDirectory directory;
+    private final DataDirectory data;
+    private final StorageEngine engine;
+    private final Key[] keys = new Key[KEYS];
+    private final AtomicReferenceArray<@Nullable CausalContext> contexts =
+            new AtomicReferenceArray<>(KEYS);
+    private final AtomicReference<@Nullable UpdateOutcome> failure = new AtomicReference<>();
+    private final Semaphore done = new Semaphore(0);
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final Content value;
+    private volatile @Nullable RecordLookup held;
+
+    private TempShard(TempDirectory directory, DataDirectory data) throws IOException {
+        this.directory = directory;
+        this.data = data;
+        this.engine = data.openShard(0, new Partitioner(PARTITIONS), Runnable::run);
+        byte[] bytes = new byte[VALUE_BYTES];
+        random.nextBytes(bytes);
+        this.value = new Content("application/octet-stream", bytes);
+        for (int i = 0; i < KEYS; i++) {
+            byte[] name =
+                    String.format(Locale.ROOT, "user%012d", i).getBytes(StandardCharsets.US_ASCII);
+            keys[i] = Key.of("benchmark", name);
+        }
+    }
+
+    /** Makes one and fills it. */
+    static TempShard make(boolean synced) throws IOException, InterruptedException {
+        TempDirectory directory = TempDirectory.create();
+        NodeId node = new NodeId("n1");
+        StorageSettings settings = StorageSettings.defaults(1);
+        DataDirectory data =
+                DataDirectory.open(
+                        directory.path(),
+                        ClusterId.of(List.of(node), PARTITIONS),
+                        node,
+                        synced
+                                ? settings
+                                : settings.withDurability(Durability.ASYNC, SYNC_INTERVAL));
+        TempShard shard = new TempShard(directory, data);
+        for (int from = 0; from < KEYS; from += FILLED_AT_ONCE) {
+            shard.writeFrom(from, FILLED_AT_ONCE);
+        }
+        return shard;
+    }
+
+    /**
+     * Overwrites so many keys at once, side by side but from a random one on, and waits for all.
+     */
+    void write(int together) throws InterruptedException {
+        writeFrom(random.nextInt(KEYS), together);
+    }
+
+    private void writeFrom(int first, int together) throws InterruptedException {
+        for (int i = 0; i < together; i++) {
+            // The keys lie all over the store: what orders them is their hash.
+            writeOne((first + i) % KEYS);
+        }
+        done.acquire(together);
+        UpdateOutcome failed = failure.get();
+        if (failed != null) {
+            throw new IllegalStateException("not stored: " + failed);
+        }
+    }
+
+    private void writeOne(int key) {
+        CoordinatedWrite write =
+                new CoordinatedWrite(contexts.get(key), value, WRITTEN_AT_MILLIS, COPIES, LIMITS);
+        engine.update(
+                new Slot.Own(keys[key]),
+                write,
+                new UpdateListener() {
+                    @Override
+                    public void completed(UpdateOutcome outcome) {
+                        if (outcome instanceof UpdateOutcome.Durable durable
+                                && durable.change() instanceof Change.Store store) {
+                            contexts.set(key, store.record().siblings().context());
+                        } else {
+                            failure.set(outcome);
+                        }
+                        done.release();
+                    }
+                });
+    }
+
+    /** Reads a random key. */
+    @Nullable RecordLookup read() throws InterruptedException {
+        engine.read(
+                keys[random.nextInt(KEYS)],
+                found -> {
+                    held = found;
+                    done.release();
+                });
+        done.acquire();
+        return held;
+    }
+
+    /** Closes it and deletes its directory. */
+    void close() throws IOException, InterruptedException {
+        CountDownLatch closed = new CountDownLatch(1);
+        engine.close(closed::countDown);
+        closed.await();
+        data.close();
+        directory.close();
+    }
+}

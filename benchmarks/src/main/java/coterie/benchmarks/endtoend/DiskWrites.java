@@ -1,0 +1,35 @@
+package coterie.benchmarks.endtoend;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/**
+ * Reads how many bytes Linux has written to the disk of the temporary directories, for all
+ * processes together.
+ */
+final class DiskWrites {
+    private static final int SECTORS_WRITTEN = 6;
+    private static final int SECTOR_BYTES = 512;
+
+    private DiskWrites() {}
+
+    /**
+     * Since the machine's start; NaN where the system does not tell. A process's own count is of
+     * pages, not of writes.
+     */
+    static double bytes() {
+        try {
+            String disk = Files.getFileStore(Path.of(System.getProperty("java.io.tmpdir"))).name();
+            Path counts =
+                    Path.of("/sys/class/block")
+                            .resolve(Path.of(disk).toRealPath().getFileName())
+                            .resolve("stat");
+            return Double.parseDouble(
+                            Files.readString(counts).strip().split(" +", -1)[SECTORS_WRITTEN])
+                    * SECTOR_BYTES;
+        } catch (IOException _) {
+            return Double.NaN;
+        }
+    }
+}

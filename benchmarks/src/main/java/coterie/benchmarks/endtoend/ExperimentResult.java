@@ -1,0 +1,27 @@
+package coterie.benchmarks.endtoend;
+
+import coterie.benchmarks.charts.Chart;
+import coterie.benchmarks.load.VariantSummary;
+import java.util.List;
+import java.util.Optional;
+
+/**
+ * The results of one experiment, as a section of the report.
+ *
+ * @param name identifies its CSV lines and its chart's file
+ * @param title its heading
+ * @param remarks the lines below the heading
+ * @param rows the table's rows
+ * @param chart its chart, if any
+ */
+record ExperimentResult(
+        String name,
+        String title,
+        List<String> remarks,
+        List<VariantSummary> rows,
+        Optional<Chart> chart) {
+    /** A section without a chart. */
+    ExperimentResult(String name, String title, List<String> remarks, List<VariantSummary> rows) {
+        this(name, title, remarks, rows, Optional.empty());
+    }
+}

@@ -1,0 +1,87 @@
+package coterie.benchmarks.endtoend;
+
+import java.time.Duration;
+import java.util.List;
+
+/**
+ * The duration, number of runs and data volume of the experiments.
+ *
+ * @param runs how often each case is run; medians are shown
+ * @param warmup before each run
+ * @param measured length of each run
+ * @param heat how long a cluster is loaded before its first run, to warm up the JIT compiler
+ * @param maxKeys the maximum number of keys in a bucket, except in {@link KeyCountExperiment}
+ * @param bytes the maximum total size of a bucket's values
+ * @param keyCounts the key counts to compare, ascending
+ * @param percents of the peak rate at which latency is measured
+ * @param steps the durations of normal load, of overload, and of normal load again
+ * @param detection the time allowed for the other nodes to detect a dead node
+ */
+record ExperimentSize(
+        int runs,
+        Duration warmup,
+        Duration measured,
+        Duration heat,
+        int maxKeys,
+        long bytes,
+        List<Integer> keyCounts,
+        List<Integer> percents,
+        List<Duration> steps,
+        Duration detection) {
+
+    static final ExperimentSize FULL =
+            new ExperimentSize(
+                    3,
+                    Duration.ofMillis(1_500),
+                    Duration.ofSeconds(4),
+                    Duration.ofSeconds(40),
+                    100_000,
+                    256L << 20,
+                    List.of(100_000, 5_000_000),
+                    List.of(10, 20, 30, 40, 50, 60, 70, 80, 90, 100, 110, 120),
+                    List.of(Duration.ofSeconds(10), Duration.ofSeconds(20), Duration.ofSeconds(15)),
+                    Duration.ofSeconds(20));
+
+    static final ExperimentSize SHORT =
+            new ExperimentSize(
+                    3,
+                    Duration.ofMillis(300),
+                    Duration.ofMillis(700),
+                    Duration.ofSeconds(12),
+                    20_000,
+                    64L << 20,
+                    List.of(50_000, 300_000),
+                    List.of(20, 60, 80, 100, 120),
+                    List.of(Duration.ofSeconds(3), Duration.ofSeconds(4), Duration.ofSeconds(4)),
+                    Duration.ofSeconds(15));
+
+    /** Next to nothing, only to see that it works. */
+    static final ExperimentSize TINY =
+            new ExperimentSize(
+                    1,
+                    Duration.ZERO,
+                    Duration.ofMillis(200),
+                    Duration.ofMillis(100),
+                    100,
+                    1 << 20,
+                    List.of(100, 200),
+                    List.of(50, 100),
+                    List.of(Duration.ofMillis(200), Duration.ofMillis(300), Duration.ofMillis(200)),
+                    Duration.ofMillis(500));
+
+    ExperimentSize withRuns(int other) {
+        return new ExperimentSize(
+                other, warmup, measured, heat, maxKeys, bytes, keyCounts, percents, steps,
+                detection);
+    }
+
+    ExperimentSize withKeyCounts(List<Integer> other) {
+        return new ExperimentSize(
+                runs, warmup, measured, heat, maxKeys, bytes, other, percents, steps, detection);
+    }
+
+    /** Keys of a bucket whose values have that length. */
+    int keys(int valueBytes) {
+        return Math.clamp(bytes / Math.max(1, valueBytes), 1, maxKeys);
+    }
+}

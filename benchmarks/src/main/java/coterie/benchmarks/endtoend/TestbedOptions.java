@@ -1,0 +1,53 @@
+package coterie.benchmarks.endtoend;
+
+import coterie.benchmarks.harness.LauncherOption;
+import coterie.benchmarks.harness.ProgressPrinter;
+import coterie.benchmarks.load.KeyDistribution;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+/** The options that make a {@link Testbed}. */
+final class TestbedOptions {
+    @Option(names = "--short", description = "Fewer keys, shorter runs, fewer rates.")
+    private boolean isShort;
+
+    @Option(
+            names = "--tiny",
+            hidden = true,
+            description = "Run briefly, only to check that the benchmark works.")
+    private boolean isTiny;
+
+    @Option(
+            names = "--runs",
+            paramLabel = "COUNT",
+            description = "Runs of each case; medians are reported. Default: 3.")
+    private @Nullable Integer runs;
+
+    @Option(
+            names = "--distribution",
+            defaultValue = "zipfian",
+            description =
+                    "The key distribution, except for the key count and overload benchmarks:"
+                            + " ${COMPLETION-CANDIDATES}. Default: ${DEFAULT-VALUE}.")
+    private KeyDistribution.Name distribution = KeyDistribution.Name.zipfian;
+
+    @Option(
+            names = "--seed",
+            paramLabel = "NUMBER",
+            defaultValue = "1",
+            description = "The seed of the random choice of keys. Default: 1.")
+    private long seed;
+
+    @Mixin private final LauncherOption launcher = new LauncherOption();
+
+    ExperimentSize scale() {
+        ExperimentSize scale =
+                isTiny ? ExperimentSize.TINY : isShort ? ExperimentSize.SHORT : ExperimentSize.FULL;
+        return runs == null ? scale : scale.withRuns(runs);
+    }
+
+    Testbed ground(ExperimentSize scale, ProgressPrinter progress) {
+        return new Testbed(launcher.words(), scale, distribution, seed, progress);
+    }
+}

@@ -1,0 +1,35 @@
+package coterie.benchmarks.quorums;
+
+import java.util.Locale;
+
+/**
+ * The configuration of a measured cluster.
+ *
+ * @param nodes the number of nodes
+ * @param links the latency between them
+ * @param fault the fault of the last node
+ * @param synced whether a write is acknowledged only after it is synced to disk
+ */
+record ClusterSetup(int nodes, LatencyProfile links, NodeCondition fault, boolean synced) {
+
+    ClusterSetup {
+        if (nodes < 1 || nodes > 9) {
+            throw new IllegalArgumentException(nodes + " nodes: 1 to 9 are measured");
+        }
+    }
+
+    String durability() {
+        return synced ? "sync" : "async";
+    }
+
+    @Override
+    public String toString() {
+        return String.format(
+                Locale.ROOT,
+                "%d nodes, links %s, %s, %s",
+                nodes,
+                links.label(),
+                fault.name().toLowerCase(Locale.ROOT),
+                durability());
+    }
+}

@@ -1,0 +1,54 @@
+package coterie.benchmarks.quorums;
+
+import coterie.replication.api.Quorum.Kind;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The cluster configurations and quorum kinds that are measured by default. The first is the
+ * baseline for the others.
+ */
+final class DefaultCostSections {
+
+    private DefaultCostSections() {}
+
+    /**
+     * @param isShort leaves out those that tell least
+     */
+    static List<CostBenchmarkRunner.Part> of(boolean isShort) {
+        List<CostBenchmarkRunner.Part> parts = new ArrayList<>();
+        add(parts, 3, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.STRICT);
+        add(parts, 3, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.SLOPPY);
+        add(parts, 5, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.STRICT);
+        add(parts, 3, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.STRICT);
+        add(parts, 3, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.STRICT);
+        add(parts, 3, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.STRICT);
+        add(parts, 3, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.SLOPPY);
+        add(parts, 3, LatencyProfile.LNKD_SSD, NodeCondition.QUIET, true, Kind.STRICT);
+        if (!isShort) {
+            add(parts, 3, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.SLOPPY);
+            add(parts, 3, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.SLOPPY);
+            add(parts, 5, LatencyProfile.NONE, NodeCondition.QUIET, true, Kind.SLOPPY);
+            add(parts, 5, LatencyProfile.NONE, NodeCondition.QUIET, false, Kind.STRICT);
+            add(parts, 5, LatencyProfile.NONE, NodeCondition.SLOW, true, Kind.STRICT);
+            add(parts, 5, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.STRICT);
+            add(parts, 5, LatencyProfile.NONE, NodeCondition.DEAD, true, Kind.SLOPPY);
+            add(parts, 3, LatencyProfile.LNKD_DISK, NodeCondition.QUIET, true, Kind.STRICT);
+            add(parts, 3, LatencyProfile.YMMR, NodeCondition.QUIET, true, Kind.STRICT);
+            add(parts, 3, LatencyProfile.WAN, NodeCondition.QUIET, true, Kind.STRICT);
+        }
+        return List.copyOf(parts);
+    }
+
+    private static void add(
+            List<CostBenchmarkRunner.Part> parts,
+            int nodes,
+            LatencyProfile links,
+            NodeCondition fault,
+            boolean synced,
+            Kind quorum) {
+        parts.add(
+                new CostBenchmarkRunner.Part(
+                        new ClusterSetup(nodes, links, fault, synced), quorum));
+    }
+}

@@ -1,0 +1,24 @@
+package coterie.benchmarks.quorums;
+
+import java.util.random.RandomGenerator;
+
+/** A distribution of the delays that are added to messages before they are sent. */
+interface DelayDistribution {
+
+    /** Not at all. */
+    DelayDistribution NONE =
+            new DelayDistribution() {
+                @Override
+                public long nanos(RandomGenerator random) {
+                    return 0;
+                }
+
+                @Override
+                public String toString() {
+                    return "none";
+                }
+            };
+
+    /** Draws one, in nanoseconds, 0 or more. */
+    long nanos(RandomGenerator random);
+}

@@ -1,0 +1,27 @@
+package coterie.benchmarks.quorums;
+
+import coterie.replication.message.Message;
+import coterie.replication.shard.PeerListener;
+import coterie.ring.NodeId;
+
+/** Observes the messages between the nodes of one process. It may be called on any thread. */
+interface LinkObserver {
+
+    /** Who does not care. */
+    LinkObserver UNHEEDED =
+            new LinkObserver() {
+                @Override
+                public void sent(NodeId from, NodeId to, Message message) {}
+
+                @Override
+                public PeerListener hearing(NodeId self, PeerListener node) {
+                    return node;
+                }
+            };
+
+    /** A node begins to send a message to another one; the link's delay is still to come. */
+    void sent(NodeId from, NodeId to, Message message);
+
+    /** What the node hears through. */
+    PeerListener hearing(NodeId self, PeerListener node);
+}

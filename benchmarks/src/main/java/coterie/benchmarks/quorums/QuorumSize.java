@@ -1,0 +1,34 @@
+package coterie.benchmarks.quorums;
+
+/**
+ * The number of replicas of a key, and the number that a request waits for. A read's cost depends
+ * only on N and R, and a write's only on N and W, so settings with the same pair share one
+ * measurement.
+ *
+ * @param n the number of replicas
+ * @param required the number of responses required
+ */
+record QuorumSize(int n, int required) {
+
+    /** That of a strong key: a majority of three. */
+    static final QuorumSize STRONG = new QuorumSize(3, 2);
+
+    QuorumSize {
+        if (required < 1 || required > n) {
+            throw new IllegalArgumentException(required + " of " + n);
+        }
+    }
+
+    /** Reads what {@link #toString} writes, as {@code 3/2}. */
+    static QuorumSize of(String text) {
+        int slash = text.indexOf('/');
+        return new QuorumSize(
+                Integer.parseInt(text.substring(0, slash)),
+                Integer.parseInt(text.substring(slash + 1)));
+    }
+
+    @Override
+    public String toString() {
+        return n + "/" + required;
+    }
+}
