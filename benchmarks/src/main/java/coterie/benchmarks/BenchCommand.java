@@ -21,6 +21,7 @@ import coterie.benchmarks.load.SystemUnderTest;
 import coterie.benchmarks.load.Variant;
 import coterie.benchmarks.load.VariantOptions;
 import coterie.benchmarks.quorums.PricesCommand;
+import coterie.benchmarks.quorums.QuorumsCommand;
 import coterie.benchmarks.quorums.StalenessCommand;
 import coterie.benchmarks.repair.ExchangeCommand;
 import coterie.benchmarks.repair.UpkeepCommand;
@@ -47,6 +48,7 @@ import picocli.CommandLine.Option;
             ExchangeCommand.class,
             UpkeepCommand.class,
             RepairCommand.class,
+            QuorumsCommand.class,
             PricesCommand.class,
             StalenessCommand.class,
             PartsCommand.class,

@@ -1,5 +1,6 @@
 package coterie.benchmarks.components;
 
+import coterie.benchmarks.harness.ForkFlags;
 import coterie.replication.agreed.HostPort;
 import coterie.replication.message.Message;
 import coterie.replication.message.PeerReply;
@@ -57,7 +58,14 @@ import org.openjdk.jmh.annotations.Warmup;
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 2, time = 1)
 @Measurement(iterations = 3, time = 1)
-@Fork(1)
+@Fork(
+        value = 1,
+        jvmArgsPrepend = {
+            ForkFlags.OPEN_NIO,
+            ForkFlags.EXPORT_NIO,
+            ForkFlags.NATIVE,
+            ForkFlags.UNSAFE
+        })
 public class FrameRoundTripBenchmark {
     static {
         // Nobody wants to read that connections end when the benchmark does.

@@ -1,5 +1,6 @@
 package coterie.benchmarks.components;
 
+import coterie.benchmarks.harness.ForkFlags;
 import coterie.benchmarks.harness.Ports;
 import coterie.benchmarks.harness.TempDirectory;
 import coterie.config.Setting;
@@ -42,7 +43,14 @@ import org.openjdk.jmh.annotations.Warmup;
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 3, time = 1)
 @Measurement(iterations = 3, time = 1)
-@Fork(1)
+@Fork(
+        value = 1,
+        jvmArgsPrepend = {
+            ForkFlags.OPEN_NIO,
+            ForkFlags.EXPORT_NIO,
+            ForkFlags.NATIVE,
+            ForkFlags.UNSAFE
+        })
 public class HttpRoundTripBenchmark {
     static {
         // Nobody wants to read that connections end when the benchmark does.

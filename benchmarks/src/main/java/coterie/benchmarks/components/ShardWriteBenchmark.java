@@ -1,5 +1,6 @@
 package coterie.benchmarks.components;
 
+import coterie.benchmarks.harness.ForkFlags;
 import java.io.IOException;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
@@ -25,7 +26,14 @@ import org.openjdk.jmh.annotations.Warmup;
 @OutputTimeUnit(TimeUnit.MICROSECONDS)
 @Warmup(iterations = 2, time = 1)
 @Measurement(iterations = 3, time = 1)
-@Fork(1)
+@Fork(
+        value = 1,
+        jvmArgsPrepend = {
+            ForkFlags.OPEN_NIO,
+            ForkFlags.EXPORT_NIO,
+            ForkFlags.NATIVE,
+            ForkFlags.UNSAFE
+        })
 public class ShardWriteBenchmark {
     /**
      * How many writes are in progress at once; the next begin when all of them are acknowledged.

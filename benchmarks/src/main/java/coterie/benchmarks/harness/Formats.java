@@ -1,5 +1,7 @@
 package coterie.benchmarks.harness;
 
+import java.math.BigDecimal;
+import java.math.MathContext;
 import java.util.Locale;
 
 /** Number formatting that does not depend on the user's locale. */
@@ -9,6 +11,15 @@ public final class Formats {
     @SuppressWarnings("AnnotateFormatMethod") // the annotation is in a library that we do not use
     public static String format(String pattern, Object... values) {
         return String.format(Locale.ROOT, pattern, values);
+    }
+
+    /** Rounds to two significant digits. NaN becomes a dash. */
+    public static String twoDigits(double value) {
+        if (!Double.isFinite(value)) {
+            return "–";
+        }
+        BigDecimal rounded = new BigDecimal(value).round(new MathContext(2));
+        return format("%,." + Math.max(0, rounded.scale()) + "f", rounded);
     }
 
     /** Formats the value, or returns {@code missing} if it is NaN. */

@@ -157,7 +157,9 @@ final class CostBenchmarkRunner {
                 new Runner(
                                 new OptionsBuilder()
                                         .include(
-                                                RequestPrices.class.getName().replace(".", "\\.")
+                                                RequestTypeBenchmark.class
+                                                                .getName()
+                                                                .replace(".", "\\.")
                                                         + "\\."
                                                         + one.request().method()
                                                         + "$")

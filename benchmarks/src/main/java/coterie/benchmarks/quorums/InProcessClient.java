@@ -29,6 +29,7 @@ final class InProcessClient {
     private static final long TIMEOUT_NANOS = 2_000_000_000L;
 
     private final List<Server> entries;
+    private final List<Server> running;
     private final CostKeyspace keyspace;
     private final int index;
     private final int clients;
@@ -36,6 +37,7 @@ final class InProcessClient {
     private final Semaphore answered = new Semaphore(0);
     private final UUID name = UUID.randomUUID();
     private int turn;
+    private int lastWritten;
     private volatile @Nullable ReadOutcome read;
     private volatile @Nullable WriteOutcome written;
     private volatile @Nullable Object strong;
@@ -46,6 +48,7 @@ final class InProcessClient {
      */
     InProcessClient(InProcessCluster cluster, int index, int clients) {
         this.entries = cluster.entries();
+        this.running = cluster.running();
         this.keyspace = cluster.keyspace();
         this.index = index;
         this.clients = clients;
@@ -65,11 +68,40 @@ final class InProcessClient {
 
     /** Reads a key; true if a value came. */
     boolean read(QuorumSize need, Quorum.Kind kind) throws InterruptedException {
-        int key = random.nextInt(keyspace.size());
-        next().store()
+        return get(next(), keyspace.key(need, random.nextInt(keyspace.size())), need, kind)
+                        instanceof ReadOutcome.Read found
+                && !found.siblings().isAbsent();
+    }
+
+    /** Whether a read returned the write before it. */
+    enum Freshness {
+        FRESH,
+        STALE,
+        FAILED
+    }
+
+    /** Reads the key that this client has just written with the setting, through another node. */
+    Freshness readBack(QuorumSetting setting) throws InterruptedException {
+        Key key = keyspace.key(setting.write(), lastWritten);
+        // Includes a slow node, because its copy is the most likely to be stale.
+        int writer = running.indexOf(entries.get(turn % entries.size()));
+        Server reader =
+                running.get((writer + 1 + random.nextInt(running.size() - 1)) % running.size());
+        if (!(get(reader, key, setting.read(), Quorum.Kind.STRICT)
+                instanceof ReadOutcome.Read found)) {
+            return Freshness.FAILED;
+        }
+        return found.siblings().context().covers(keyspace.context(setting.write(), lastWritten))
+                ? Freshness.FRESH
+                : Freshness.STALE;
+    }
+
+    private @Nullable ReadOutcome get(Server node, Key key, QuorumSize need, Quorum.Kind kind)
+            throws InterruptedException {
+        node.store()
                 .get(
                         new GetRequest(
-                                keyspace.key(need, key),
+                                key,
                                 null,
                                 kind == Quorum.Kind.SESSION ? null : need.n(),
                                 new ReplicaCount.Exactly(need.required()),
@@ -80,7 +112,7 @@ final class InProcessClient {
                             answered.release();
                         });
         answered.acquire();
-        return read instanceof ReadOutcome.Read found && !found.siblings().isAbsent();
+        return read;
     }
 
     /** Writes a key over what it holds; true if it was acknowledged. */
@@ -103,6 +135,7 @@ final class InProcessClient {
         answered.acquire();
         if (written instanceof WriteOutcome.Written done) {
             keyspace.context(need, key, done.context());
+            lastWritten = key;
             return true;
         }
         return false;

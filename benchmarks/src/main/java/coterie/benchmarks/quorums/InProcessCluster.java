@@ -19,6 +19,7 @@ import java.net.URI;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Objects;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
@@ -108,13 +109,15 @@ final class InProcessCluster implements AutoCloseable {
     /**
      * Returns the shared cluster, after replacing it if it has another shape. JMH creates new state
      * for each case, so cases can only share a cluster through a static field.
+     *
+     * @param settings those for which a new cluster loads keys
      */
-    static synchronized InProcessCluster shared(ClusterSetup shape)
+    static synchronized InProcessCluster shared(ClusterSetup shape, List<QuorumSetting> settings)
             throws StartException, InterruptedException, IOException {
         if (shared == null || !shared.shape.equals(shape)) {
             closeShared();
             List<QuorumSize> needs =
-                    QuorumSetting.LISTED.stream()
+                    settings.stream()
                             .filter(choice -> choice.n() <= shape.nodes())
                             .flatMap(choice -> Stream.of(choice.read(), choice.write()))
                             .distinct()
@@ -147,6 +150,11 @@ final class InProcessCluster implements AutoCloseable {
             }
         }
         return List.copyOf(entries);
+    }
+
+    /** All nodes that run, including a slow one. */
+    List<Server> running() {
+        return cluster.nodes().stream().map(cluster::running).filter(Objects::nonNull).toList();
     }
 
     /** Waits until every other node shows the dead one as unreachable. */

@@ -1,6 +1,7 @@
 package coterie.benchmarks.quorums;
 
 import java.util.List;
+import java.util.stream.Stream;
 
 /**
  * A combination of N, R and W whose cost is measured.
@@ -23,6 +24,28 @@ record QuorumSetting(int n, int r, int w) {
                     new QuorumSetting(3, 1, 3),
                     new QuorumSetting(3, 3, 3),
                     new QuorumSetting(5, 3, 3));
+
+    /** What {@code bench quorums} compares by default. */
+    static final List<QuorumSetting> COMPARED =
+            Stream.of(
+                            "3/1/1", "3/1/2", "3/2/1", "3/2/2", "3/1/3", "3/3/1", "3/2/3", "3/3/2",
+                            "3/3/3", "5/1/1", "5/3/3", "5/2/4", "5/1/5")
+                    .map(QuorumSetting::parse)
+                    .toList();
+
+    /** Parses a {@link #label}. */
+    static QuorumSetting parse(String text) {
+        if (!text.matches("3/[1-3]/[1-3]|5/[1-5]/[1-5]")) {
+            throw new IllegalArgumentException(
+                    "'" + text + "' is not N/R/W with N = 3 or 5, and R and W from 1 to N");
+        }
+        return new QuorumSetting(text.charAt(0) - '0', text.charAt(2) - '0', text.charAt(4) - '0');
+    }
+
+    /** N/R/W. JMH and CSV would split it at commas. */
+    String label() {
+        return n + "/" + r + "/" + w;
+    }
 
     QuorumSize read() {
         return new QuorumSize(n, r);

@@ -2,6 +2,7 @@ package coterie.benchmarks.quorums;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import coterie.benchmarks.quorums.InProcessClient.Freshness;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
@@ -29,10 +30,24 @@ class InProcessClientTest {
             }
             assertThat(versions(cluster, ALL)).isGreaterThan(1);
             assertThat(versions(cluster, TWO)).isOne();
+
+            QuorumSetting majority = new QuorumSetting(3, 2, 2);
+            assertThat(client.readBack(majority)).isEqualTo(Freshness.FRESH);
+            assertThat(client.readBack(new QuorumSetting(3, 3, 2))).isEqualTo(Freshness.FAILED);
+
+            // Another key's later version stands for a write that the replicas have not received.
+            assertThat(client.write(ALL, Quorum.Kind.SLOPPY)).isFalse();
+            cluster.keyspace().context(TWO, 0, read(cluster, ALL).siblings().context());
+            assertThat(client.readBack(majority)).isEqualTo(Freshness.STALE);
         }
     }
 
     private static int versions(InProcessCluster cluster, QuorumSize need) throws Exception {
+        return read(cluster, need).siblings().values().size();
+    }
+
+    private static ReadOutcome.Read read(InProcessCluster cluster, QuorumSize need)
+            throws Exception {
         CompletableFuture<ReadOutcome> read = new CompletableFuture<>();
         cluster.entries()
                 .getFirst()
@@ -46,6 +61,6 @@ class InProcessClientTest {
                                 Quorum.Kind.SLOPPY,
                                 2_000_000_000L),
                         read::complete);
-        return ((ReadOutcome.Read) read.get()).siblings().values().size();
+        return (ReadOutcome.Read) read.get();
     }
 }

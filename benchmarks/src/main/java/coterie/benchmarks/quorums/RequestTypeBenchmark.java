@@ -1,5 +1,6 @@
 package coterie.benchmarks.quorums;
 
+import coterie.benchmarks.harness.ForkFlags;
 import coterie.replication.api.Quorum;
 import coterie.server.StartException;
 import java.io.IOException;
@@ -17,8 +18,10 @@ import org.openjdk.jmh.annotations.Param;
 import org.openjdk.jmh.annotations.Scope;
 import org.openjdk.jmh.annotations.Setup;
 import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Threads;
 import org.openjdk.jmh.annotations.Warmup;
+import org.openjdk.jmh.infra.BenchmarkParams;
 import org.openjdk.jmh.infra.ThreadParams;
 
 /**
@@ -32,8 +35,15 @@ import org.openjdk.jmh.infra.ThreadParams;
 @Warmup(iterations = 1, time = 2)
 @Measurement(iterations = 3, time = 2)
 @Threads(8)
-@Fork(1)
-public class RequestPrices {
+@Fork(
+        value = 1,
+        jvmArgsPrepend = {
+            ForkFlags.OPEN_NIO,
+            ForkFlags.EXPORT_NIO,
+            ForkFlags.NATIVE,
+            ForkFlags.UNSAFE
+        })
+public class RequestTypeBenchmark {
     /** How many nodes. */
     @Param("3")
     public int nodes;
@@ -62,7 +72,7 @@ public class RequestPrices {
     private @Nullable InProcessCluster cluster;
 
     /** Made by JMH. */
-    public RequestPrices() {}
+    public RequestTypeBenchmark() {}
 
     /** Takes the cluster of that shape. */
     @Setup
@@ -74,7 +84,16 @@ public class RequestPrices {
                                 nodes,
                                 LatencyProfile.labelled(links.toLowerCase(Locale.ROOT)),
                                 fault,
-                                synced));
+                                synced),
+                        QuorumSetting.LISTED);
+    }
+
+    /** A fork cannot exit while nodes run. Without forks, the next case reuses the cluster. */
+    @TearDown
+    public void stop(BenchmarkParams params) {
+        if (params.getForks() > 0) {
+            InProcessCluster.closeShared();
+        }
     }
 
     /** One client. */
@@ -91,7 +110,7 @@ public class RequestPrices {
 
         /** Lets the client know who it is among all. */
         @Setup
-        public void come(RequestPrices prices, ThreadParams threads) {
+        public void come(RequestTypeBenchmark prices, ThreadParams threads) {
             InProcessCluster cluster = prices.cluster;
             if (cluster != null) {
                 client =

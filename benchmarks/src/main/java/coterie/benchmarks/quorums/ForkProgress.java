@@ -1,0 +1,94 @@
+package coterie.benchmarks.quorums;
+
+import java.io.PrintWriter;
+import java.nio.charset.StandardCharsets;
+import java.util.Collection;
+import java.util.List;
+import org.openjdk.jmh.infra.BenchmarkParams;
+import org.openjdk.jmh.infra.IterationParams;
+import org.openjdk.jmh.results.BenchmarkResult;
+import org.openjdk.jmh.results.IterationResult;
+import org.openjdk.jmh.results.RunResult;
+import org.openjdk.jmh.runner.format.OutputFormat;
+
+/** Replaces JMH's output with a line for each cluster, and passes on the fork's error messages. */
+final class ForkProgress implements OutputFormat {
+
+    private final String fork;
+    private final List<QuorumSchedule.Step> steps;
+    private final PrintWriter err;
+    private String cluster = "";
+
+    ForkProgress(String fork, List<QuorumSchedule.Step> steps, PrintWriter err) {
+        this.fork = fork;
+        this.steps = steps;
+        this.err = err;
+    }
+
+    @Override
+    public void iteration(BenchmarkParams benchmark, IterationParams params, int number) {
+        QuorumCase subject = steps.get(number - 1).subject();
+        String next = subject.scenario().label() + ", N = " + subject.setting().n();
+        if (!next.equals(cluster)) {
+            cluster = next;
+            println(fork + ", " + 100 * (number - 1) / steps.size() + "% done: " + next);
+        }
+    }
+
+    @Override
+    public void println(String line) {
+        // JMH's own progress lines start with #.
+        if (!line.isBlank() && !line.startsWith("#")) {
+            err.println(line);
+            flush();
+        }
+    }
+
+    @Override
+    public void print(String text) {
+        err.print(text);
+        flush();
+    }
+
+    @Override
+    public void write(int b) {
+        err.write(b);
+    }
+
+    @Override
+    public void write(byte[] bytes) {
+        print(new String(bytes, StandardCharsets.UTF_8));
+    }
+
+    @Override
+    public void flush() {
+        err.flush();
+    }
+
+    @Override
+    public void close() {
+        flush();
+    }
+
+    @Override
+    public void iterationResult(
+            BenchmarkParams benchmark,
+            IterationParams params,
+            int number,
+            IterationResult result) {}
+
+    @Override
+    public void startBenchmark(BenchmarkParams benchmark) {}
+
+    @Override
+    public void endBenchmark(BenchmarkResult result) {}
+
+    @Override
+    public void startRun() {}
+
+    @Override
+    public void endRun(Collection<RunResult> results) {}
+
+    @Override
+    public void verbosePrintln(String line) {}
+}

@@ -1,0 +1,191 @@
+package coterie.benchmarks.quorums;
+
+import coterie.benchmarks.harness.ForkFlags;
+import coterie.replication.api.Quorum;
+import coterie.server.StartException;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+import org.openjdk.jmh.annotations.AuxCounters;
+import org.openjdk.jmh.annotations.Benchmark;
+import org.openjdk.jmh.annotations.BenchmarkMode;
+import org.openjdk.jmh.annotations.Fork;
+import org.openjdk.jmh.annotations.Level;
+import org.openjdk.jmh.annotations.Measurement;
+import org.openjdk.jmh.annotations.Mode;
+import org.openjdk.jmh.annotations.OutputTimeUnit;
+import org.openjdk.jmh.annotations.Param;
+import org.openjdk.jmh.annotations.Scope;
+import org.openjdk.jmh.annotations.Setup;
+import org.openjdk.jmh.annotations.State;
+import org.openjdk.jmh.annotations.TearDown;
+import org.openjdk.jmh.annotations.Threads;
+import org.openjdk.jmh.annotations.Warmup;
+import org.openjdk.jmh.infra.ThreadParams;
+
+/**
+ * Measures reads and writes of 1 KiB for a choice of N, R and W. The fork runs N real nodes, with
+ * sockets, synced disks and strict quorums. Each JMH thread is a client.
+ *
+ * <p>Run from {@code benchmarks.jar}, each combination of parameters gets its own fork. A fork
+ * needs most of a minute to warm up, so {@link QuorumsCommand} instead passes a schedule that
+ * assigns a case to each iteration.
+ */
+@State(Scope.Thread)
+@BenchmarkMode(Mode.Throughput)
+@OutputTimeUnit(TimeUnit.SECONDS)
+@Warmup(iterations = 9, time = 5)
+@Measurement(iterations = 5, time = 4)
+@Threads(32)
+@Fork(
+        value = 1,
+        jvmArgsPrepend = {
+            ForkFlags.OPEN_NIO,
+            ForkFlags.EXPORT_NIO,
+            ForkFlags.NATIVE,
+            ForkFlags.UNSAFE
+        },
+        jvmArgs = {"-XX:+UseZGC", "-Xmx1g"})
+public class QuorumBenchmark {
+
+    /** The system property that names a file with one {@link QuorumCase} for each iteration. */
+    static final String SCHEDULE = "coterie.quorums.schedule";
+
+    static final String DEFAULT_RATE = "600";
+
+    private static final int WRITES_PER_READ_BACK = 4;
+
+    @Param public Scenario scenario = Scenario.LOOPBACK;
+
+    /** N/R/W. */
+    @Param({"3/1/1", "3/2/2", "3/3/3"})
+    public String nrw = "";
+
+    @Param public QuorumWorkload workload = QuorumWorkload.READ;
+
+    /** The reads, and the writes, per second of all clients in the paced workload. */
+    @Param(DEFAULT_RATE)
+    public int rate;
+
+    private final @Nullable String scheduleFile = System.getProperty(SCHEDULE);
+    private List<QuorumCase> cases = List.of();
+    private int iteration = -1;
+    private int writes;
+    private @Nullable InProcessClient client;
+
+    /** The counts that JMH reports beside the score. */
+    @State(Scope.Thread)
+    @AuxCounters(AuxCounters.Type.EVENTS)
+    public static class Counters {
+        public long succeeded;
+        public long failed;
+        public long freshReads;
+        public long staleReads;
+    }
+
+    @Setup
+    public void plan() throws IOException {
+        if (rate < 1) {
+            throw new IllegalArgumentException("rate must be at least 1, not " + rate);
+        }
+        cases =
+                scheduleFile == null
+                        ? List.of(new QuorumCase(scenario, QuorumSetting.parse(nrw), workload))
+                        : Files.readAllLines(Path.of(scheduleFile)).stream()
+                                .map(QuorumCase::parse)
+                                .toList();
+    }
+
+    /** Runs in every thread, because JMH's threads would spin while one sets up shared state. */
+    @Setup(Level.Iteration)
+    public void nextCase(ThreadParams thread)
+            throws StartException, InterruptedException, IOException {
+        iteration++;
+        // Spreads the clients' read-backs evenly over time.
+        writes = thread.getThreadIndex();
+        int n = current().setting().n();
+        List<QuorumSetting> settings =
+                cases.stream().map(QuorumCase::setting).filter(one -> one.n() == n).toList();
+        InProcessCluster cluster =
+                InProcessCluster.shared(current().scenario().cluster(n), settings);
+        client = new InProcessClient(cluster, thread.getThreadIndex(), thread.getThreadCount());
+    }
+
+    @TearDown
+    public void stop() {
+        InProcessCluster.closeShared();
+    }
+
+    @Benchmark
+    public void requests(Counters counters, ThreadParams thread) throws InterruptedException {
+        QuorumSetting setting = current().setting();
+        switch (current().workload()) {
+            case READ -> count(client().read(setting.read(), Quorum.Kind.STRICT), counters);
+            case WRITE -> count(client().write(setting.write(), Quorum.Kind.STRICT), counters);
+            case PACED -> {
+                awaitTurn(thread);
+                timeReadAndWrite(setting, counters);
+            }
+        }
+    }
+
+    private void timeReadAndWrite(QuorumSetting setting, Counters counters)
+            throws InterruptedException {
+        long start = System.nanoTime();
+        if (count(client().read(setting.read(), Quorum.Kind.STRICT), counters)) {
+            LatencyProfiler.record(LatencyProfiler.READ, System.nanoTime() - start);
+        }
+        start = System.nanoTime();
+        if (!count(client().write(setting.write(), Quorum.Kind.STRICT), counters)) {
+            return;
+        }
+        LatencyProfiler.record(LatencyProfiler.WRITE, System.nanoTime() - start);
+        if (writes++ % WRITES_PER_READ_BACK == 0) {
+            switch (client().readBack(setting)) {
+                case FRESH -> counters.freshReads++;
+                case STALE -> counters.staleReads++;
+                case FAILED -> count(false, counters);
+            }
+        }
+    }
+
+    /**
+     * Clients take evenly spaced turns. One that is still waiting for a response skips its turn.
+     */
+    private void awaitTurn(ThreadParams thread) {
+        long gap = Math.max(1, TimeUnit.SECONDS.toNanos(1) / rate);
+        long now = System.nanoTime();
+        long due =
+                now
+                        + Math.floorMod(
+                                gap * thread.getThreadIndex() - now, gap * thread.getThreadCount());
+        for (long left = due - now; left > 0; left = due - System.nanoTime()) {
+            LockSupport.parkNanos(left);
+        }
+    }
+
+    private boolean count(boolean succeeded, Counters counters) {
+        if (succeeded) {
+            counters.succeeded++;
+        } else if (scheduleFile != null) {
+            counters.failed++;
+        } else {
+            // JMH's score counts every call that returns, and only the command subtracts failures.
+            throw new IllegalStateException("a request failed in " + current().encode());
+        }
+        return succeeded;
+    }
+
+    private QuorumCase current() {
+        return cases.get(iteration % cases.size());
+    }
+
+    private InProcessClient client() {
+        return Objects.requireNonNull(client);
+    }
+}

@@ -1,0 +1,131 @@
+package coterie.benchmarks.quorums;
+
+import static coterie.benchmarks.harness.Formats.format;
+
+import coterie.benchmarks.charts.BarGridChart;
+import coterie.benchmarks.charts.Chart;
+import coterie.benchmarks.charts.MeasuredValue;
+import coterie.benchmarks.harness.Formats;
+import coterie.benchmarks.harness.ResultTable;
+import coterie.benchmarks.quorums.QuorumResults.Estimate;
+import java.io.PrintWriter;
+import java.util.Collection;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.function.Function;
+
+/** Presents a comparison of quorum settings as Markdown tables and as a chart. */
+record QuorumReport(QuorumResults results) {
+
+    /** A row of a cost table: the reads or the writes of a setting. */
+    private record Request(String name, Estimate rate, Estimate p50, Estimate p99, Estimate p999) {}
+
+    void markdown(PrintWriter out) {
+        out.printf("%nParentheses hold 95%% confidence intervals. A dash means too few samples.%n");
+        out.printf("%n### Stale reads and failures tolerated%n%n");
+        ResultTable<QuorumSetting> guarantees =
+                new ResultTable<QuorumSetting>()
+                        .column("N", QuorumSetting::n)
+                        .column("R", QuorumSetting::r)
+                        .column("W", QuorumSetting::w)
+                        .column("W + R > N", one -> one.overlaps() ? "yes" : "no")
+                        .column(
+                                "Failures tolerated: reads, writes",
+                                one -> (one.n() - one.r()) + ", " + (one.n() - one.w()));
+        for (Scenario scenario : results.scenarios()) {
+            guarantees.column(
+                    "Stale: " + scenario.label().replace('-', ' '),
+                    one -> stale(results.get(scenario, one, QuorumMetric.STALE_PERCENT)));
+        }
+        guarantees.markdown(results.settings(), out);
+        for (Scenario scenario : results.scenarios()) {
+            out.printf("%n### %s%n%n", scenario.title());
+            new ResultTable<Request>()
+                    .column("Request", Request::name)
+                    .column("Per second", row -> cell(row.rate(), ""))
+                    .column("p50 ms", row -> cell(row.p50(), ""))
+                    .column("p99 ms", row -> cell(row.p99(), ""))
+                    .column("p99.9 ms", row -> cell(row.p999(), ""))
+                    .column("Latency samples", "%,d", row -> row.p50().samples())
+                    .markdown(requests(scenario), out);
+        }
+    }
+
+    private Collection<Request> requests(Scenario scenario) {
+        Map<String, Request> rows = new TreeMap<>();
+        for (QuorumSetting setting : results.settings()) {
+            Function<QuorumMetric, Estimate> get = metric -> results.get(scenario, setting, metric);
+            String read = format("N = %d, read, R = %d", setting.n(), setting.r());
+            rows.put(
+                    read,
+                    new Request(
+                            read,
+                            get.apply(QuorumMetric.READS_PER_SECOND),
+                            get.apply(QuorumMetric.READ_P50_MS),
+                            get.apply(QuorumMetric.READ_P99_MS),
+                            get.apply(QuorumMetric.READ_P999_MS)));
+            String write = format("N = %d, write, W = %d", setting.n(), setting.w());
+            rows.put(
+                    write,
+                    new Request(
+                            write,
+                            get.apply(QuorumMetric.WRITES_PER_SECOND),
+                            get.apply(QuorumMetric.WRITE_P50_MS),
+                            get.apply(QuorumMetric.WRITE_P99_MS),
+                            get.apply(QuorumMetric.WRITE_P999_MS)));
+        }
+        return rows.values();
+    }
+
+    private static String stale(Estimate estimate) {
+        return estimate.figure().value() == 0
+                ? format("0 of %,d", estimate.samples())
+                : cell(estimate, "%");
+    }
+
+    private static String cell(Estimate estimate, String unit) {
+        MeasuredValue figure = estimate.figure();
+        String value =
+                Formats.twoDigits(figure.value()) + (Double.isNaN(figure.value()) ? "" : unit);
+        return Double.isNaN(figure.high())
+                ? value
+                : format(
+                        "%s (%s–%s)",
+                        value, Formats.twoDigits(figure.low()), Formats.twoDigits(figure.high()));
+    }
+
+    Chart chart() {
+        return new BarGridChart(
+                "What R and W trade: latency against stale reads",
+                List.of(
+                        "Median latency, and reads that miss a write acknowledged just before.",
+                        "Shorter is better. Whiskers are 95% confidence intervals."),
+                results.settings().stream().map(QuorumReport::label).toList(),
+                List.of("read, ms", "write, ms", "stale, %"),
+                results.scenarios().stream().map(this::panel).toList());
+    }
+
+    private static BarGridChart.Label label(QuorumSetting setting) {
+        return new BarGridChart.Label(
+                format("N = %d, W + R %s N", setting.n(), setting.overlaps() ? ">" : "≤"),
+                format("R = %d, W = %d", setting.r(), setting.w()));
+    }
+
+    private BarGridChart.Panel panel(Scenario scenario) {
+        return new BarGridChart.Panel(
+                scenario.title(),
+                List.of(
+                        bars(scenario, QuorumMetric.READ_P50_MS, "ms"),
+                        bars(scenario, QuorumMetric.WRITE_P50_MS, "ms"),
+                        bars(scenario, QuorumMetric.STALE_PERCENT, "%")));
+    }
+
+    private List<BarGridChart.Bar> bars(Scenario scenario, QuorumMetric metric, String unit) {
+        return results.settings().stream()
+                .map(setting -> results.get(scenario, setting, metric).figure())
+                .map(figure ->
+                        new BarGridChart.Bar(figure, unit, Formats.twoDigits(figure.value())))
+                .toList();
+    }
+}

@@ -1,0 +1,120 @@
+package coterie.benchmarks.quorums;
+
+import coterie.benchmarks.charts.MeasuredValue;
+import coterie.benchmarks.harness.ResultTable;
+import java.io.PrintWriter;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Locale;
+import java.util.SplittableRandom;
+
+/** Every figure of a comparison with its error bar, as it is saved in CSV. */
+record QuorumResults(List<Estimate> estimates) {
+
+    private static final int RESAMPLES = 400;
+    private static final int CSV_FIELDS = 7;
+
+    record Row(Scenario scenario, QuorumSetting setting) {}
+
+    /** A figure with its 95% confidence interval. What the samples do not support is NaN. */
+    record Estimate(Row row, QuorumMetric metric, MeasuredValue figure, long samples) {}
+
+    static QuorumResults of(
+            List<Scenario> scenarios, List<QuorumSetting> settings, List<QuorumRun> runs) {
+        List<Estimate> estimates = new ArrayList<>();
+        for (Scenario scenario : scenarios) {
+            for (QuorumSetting setting : settings) {
+                for (QuorumMetric metric : QuorumMetric.values()) {
+                    estimates.add(estimate(new Row(scenario, setting), metric, runs));
+                }
+            }
+        }
+        return new QuorumResults(estimates);
+    }
+
+    /** Bootstraps over whole runs, because one stall delays many requests of the same run. */
+    private static Estimate estimate(Row row, QuorumMetric metric, List<QuorumRun> all) {
+        List<QuorumRun> runs =
+                all.stream()
+                        .filter(run -> run.subject().scenario() == row.scenario())
+                        .filter(run -> metric.uses(run.subject(), row.setting()))
+                        .toList();
+        long samples = runs.stream().mapToLong(metric::samples).sum();
+        double value = samples < metric.minSamples() ? Double.NaN : metric.of(runs);
+        if (runs.size() < 2 || Double.isNaN(value)) {
+            return new Estimate(
+                    row, metric, new MeasuredValue(value, Double.NaN, Double.NaN), samples);
+        }
+        SplittableRandom random = new SplittableRandom(1);
+        double[] values = new double[RESAMPLES];
+        for (int i = 0; i < RESAMPLES; i++) {
+            values[i] =
+                    metric.of(
+                            random.ints(runs.size(), 0, runs.size()).mapToObj(runs::get).toList());
+        }
+        Arrays.sort(values);
+        int tail = (int) (RESAMPLES * .025);
+        return new Estimate(
+                row,
+                metric,
+                new MeasuredValue(value, values[tail], values[RESAMPLES - 1 - tail]),
+                samples);
+    }
+
+    List<Scenario> scenarios() {
+        return estimates.stream().map(one -> one.row().scenario()).distinct().toList();
+    }
+
+    List<QuorumSetting> settings() {
+        return estimates.stream().map(one -> one.row().setting()).distinct().toList();
+    }
+
+    Estimate get(Scenario scenario, QuorumSetting setting, QuorumMetric metric) {
+        Row row = new Row(scenario, setting);
+        return estimates.stream()
+                .filter(one -> one.metric() == metric && one.row().equals(row))
+                .findFirst()
+                .orElseGet(() -> new Estimate(row, metric, MeasuredValue.of(Double.NaN), 0));
+    }
+
+    void csv(PrintWriter out) {
+        new ResultTable<Estimate>()
+                .column("scenario", one -> one.row().scenario().label())
+                .column("nrw", one -> one.row().setting().label())
+                .column("metric", one -> one.metric().label())
+                .column("value", one -> one.figure().value())
+                .column("low", one -> one.figure().low())
+                .column("high", one -> one.figure().high())
+                .column("samples", Estimate::samples)
+                .csv(estimates, out);
+    }
+
+    /** Parses the lines that {@link #csv} wrote. */
+    static QuorumResults parse(List<String> lines) {
+        if (lines.size() < 2) {
+            throw new IllegalArgumentException("the CSV file has no results");
+        }
+        return new QuorumResults(lines.stream().skip(1).map(QuorumResults::parseLine).toList());
+    }
+
+    private static Estimate parseLine(String line) {
+        String[] fields = line.split(",", -1);
+        String problem = "'" + line + "' is not a result of bench quorums";
+        if (fields.length != CSV_FIELDS) {
+            throw new IllegalArgumentException(problem);
+        }
+        try {
+            return new Estimate(
+                    new Row(Scenario.labelled(fields[0]), QuorumSetting.parse(fields[1])),
+                    QuorumMetric.valueOf(fields[2].toUpperCase(Locale.ROOT)),
+                    new MeasuredValue(
+                            Double.parseDouble(fields[3]),
+                            Double.parseDouble(fields[4]),
+                            Double.parseDouble(fields[5])),
+                    Long.parseLong(fields[6]));
+        } catch (IllegalArgumentException e) {
+            throw new IllegalArgumentException(problem, e);
+        }
+    }
+}

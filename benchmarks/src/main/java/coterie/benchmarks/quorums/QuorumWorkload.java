@@ -1,0 +1,11 @@
+package coterie.benchmarks.quorums;
+
+/** What the clients of {@link QuorumBenchmark} do. */
+public enum QuorumWorkload {
+    /** Reads without a pause, for throughput. */
+    READ,
+    /** Writes without a pause, for throughput. */
+    WRITE,
+    /** Reads and writes at the same rate for every setting, for latency and stale reads. */
+    PACED
+}

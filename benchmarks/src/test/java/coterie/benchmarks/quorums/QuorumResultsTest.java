@@ -1,0 +1,93 @@
+package coterie.benchmarks.quorums;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.benchmarks.charts.MeasuredValue;
+import coterie.benchmarks.harness.CommandRunner;
+import java.io.IOException;
+import java.io.PrintWriter;
+import java.io.StringWriter;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import org.HdrHistogram.Histogram;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class QuorumResultsTest {
+
+    private static final QuorumSetting WEAK = new QuorumSetting(3, 1, 1);
+    private static final QuorumSetting WRITE_ALL = new QuorumSetting(3, 1, 3);
+
+    @Test
+    void failedRequestsAreNotThroughput() {
+        QuorumResults results = results(writes(1000, 250, 750), writes(9000, 0, 9000));
+
+        assertThat(figure(results, WEAK, QuorumMetric.WRITES_PER_SECOND))
+                .isEqualTo(new MeasuredValue(125, 0, 250));
+    }
+
+    @Test
+    void oneRunHasNoErrorBar() {
+        assertThat(markdown(results(writes(12_345, 1, 0))))
+                .contains("| N = 3, write, W = 1 | 12,000 | – |");
+    }
+
+    @Test
+    void settingsShareTheLatenciesOfTheirRButNotTheirStaleReads() {
+        QuorumResults results = results(paced(WEAK, 1500, 25), paced(WRITE_ALL, 1500, 0));
+
+        assertThat(figure(results, WEAK, QuorumMetric.READ_P999_MS).value()).isBetween(2.0, 2.02);
+        assertThat(figure(results, WEAK, QuorumMetric.WRITE_P99_MS).value()).isBetween(2.0, 2.02);
+        assertThat(figure(results, WEAK, QuorumMetric.WRITE_P999_MS).value()).isNaN();
+        assertThat(markdown(results))
+                .contains(
+                        "| 3 | 1 | 1 | no | 2, 2 | 25% |", "| 3 | 1 | 3 | yes | 2, 0 | 0 of 100 |");
+    }
+
+    @Test
+    void savedResultsGiveTheSameTablesAndChart(@TempDir Path directory) throws IOException {
+        QuorumResults results = results(paced(WEAK, 10, 25), paced(WEAK, 10, 30));
+        StringWriter csv = new StringWriter();
+        results.csv(new PrintWriter(csv));
+        Path file = Files.writeString(directory.resolve("quorums.csv"), csv.toString());
+        CommandRunner command = new CommandRunner(QuorumsCommand::new);
+
+        assertThat(command.run("--redraw=" + file)).isZero();
+
+        assertThat(command.out()).isEqualTo(markdown(results)).contains("28% (25–30)");
+        assertThat(Files.readString(directory.resolve("quorums-chart.svg")))
+                .isEqualTo(new QuorumReport(results).chart().svg())
+                .contains("class=\"whisker\"")
+                .doesNotContain("NaN");
+    }
+
+    private static QuorumRun writes(double score, long succeeded, long failed) {
+        QuorumCase subject = new QuorumCase(Scenario.LOOPBACK, WEAK, QuorumWorkload.WRITE);
+        Histogram none = QuorumRun.emptyHistogram();
+        return new QuorumRun(subject, score, succeeded, failed, 0, 0, none, none);
+    }
+
+    private static QuorumRun paced(QuorumSetting setting, long samples, long stale) {
+        QuorumCase subject = new QuorumCase(Scenario.LOOPBACK, setting, QuorumWorkload.PACED);
+        Histogram nanos = QuorumRun.emptyHistogram();
+        nanos.recordValueWithCount(2_000_000, samples);
+        return new QuorumRun(subject, 1, 2 * samples, 0, 100 - stale, stale, nanos, nanos);
+    }
+
+    private static QuorumResults results(QuorumRun... runs) {
+        return QuorumResults.of(
+                List.of(Scenario.LOOPBACK), List.of(WEAK, WRITE_ALL), List.of(runs));
+    }
+
+    private static MeasuredValue figure(
+            QuorumResults results, QuorumSetting setting, QuorumMetric metric) {
+        return results.get(Scenario.LOOPBACK, setting, metric).figure();
+    }
+
+    private static String markdown(QuorumResults results) {
+        StringWriter text = new StringWriter();
+        new QuorumReport(results).markdown(new PrintWriter(text));
+        return text.toString();
+    }
+}

@@ -1,0 +1,73 @@
+package coterie.benchmarks.quorums;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.benchmarks.harness.CommandRunner;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class QuorumsCommandTest {
+
+    private final CommandRunner command = new CommandRunner(QuorumsCommand::new);
+
+    @Test
+    @Tag("ci")
+    void aForkMeasuresEveryWorkloadAndOverlappingQuorumsAreNeverStale(@TempDir Path directory)
+            throws IOException {
+        String options =
+                "--settings=3/1/3 --scenarios=slow-replica --runs=1 --seconds=0.05 --warmup=0 --clients=2";
+        String[] arguments =
+                Stream.concat(Stream.of(options.split(" ", -1)), Stream.of("--output=" + directory))
+                        .toArray(String[]::new);
+
+        assertThat(command.run(arguments)).as(command::err).isZero();
+
+        assertThat(command.out())
+                .contains("failed requests: 0", "| 3 | 1 | 3 | yes | 2, 0 | 0 of ");
+        assertThat(
+                        QuorumResults.parse(Files.readAllLines(directory.resolve("quorums.csv")))
+                                .estimates())
+                .hasSameSizeAs(QuorumMetric.values())
+                .allMatch(estimate -> estimate.samples() > 0);
+        assertThat(directory.resolve("quorums-chart.svg")).isNotEmptyFile();
+    }
+
+    @Test
+    void everyRoundVisitsEverySettingInAnotherOrder() {
+        List<QuorumSetting> visited =
+                new QuorumSchedule(List.of(Scenario.LOOPBACK), QuorumSetting.COMPARED, 2, 10)
+                        .steps(0).stream()
+                                .filter(QuorumSchedule.Step::isMeasured)
+                                .map(QuorumSchedule.Step::subject)
+                                .filter(one -> one.workload() == QuorumWorkload.PACED)
+                                .map(QuorumCase::setting)
+                                .filter(setting -> setting.n() == 3)
+                                .toList();
+
+        assertThat(visited).hasSize(18);
+        assertThat(visited.subList(0, 9))
+                .doesNotHaveDuplicates()
+                .hasSameElementsAs(visited.subList(9, 18))
+                .isNotEqualTo(visited.subList(9, 18));
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "--settings=3/4/1, is not N/R/W",
+        "--scenarios=wan, is not one of",
+        "--seconds=NaN, --seconds must be from 0.01 to 300",
+        "--clients=5000, --clients must be from 1 to 1000"
+    })
+    void invalidOptionsAreRejected(String option, String message) {
+        assertThat(command.run(option)).isEqualTo(2);
+        assertThat(command.err()).contains(message);
+    }
+}
