@@ -19,8 +19,7 @@
         </license>
     </licenses>
 
-    <!-- From the inside out; each may depend on those above it only, which each module's own POM and the
-         ArchUnit tests in benchmarks enforce. -->
+    <!-- A module may depend only on those above it. ModulesTest enforces this. -->
     <modules>
         <module>ring</module>
         <module>consensus</module>
@@ -72,7 +71,7 @@
 
         <!-- The tiers of tests; CONTRIBUTING.md describes them. -->
         <excludedGroups>ci,long</excludedGroups>
-        <!-- LMDB's ByteBuffer proxies reach into java.nio; LMDB and Netty load native code and use Unsafe. -->
+        <!-- LMDB's ByteBuffer proxies access java.nio internals; LMDB and Netty load native code and use Unsafe. -->
         <jvm.access.flags>--add-opens=java.base/java.nio=ALL-UNNAMED
             --add-exports=java.base/sun.nio.ch=ALL-UNNAMED --enable-native-access=ALL-UNNAMED
             --sun-misc-unsafe-memory-access=allow</jvm.access.flags>
@@ -332,7 +331,7 @@
         </dependencies>
     </dependencyManagement>
 
-    <!-- What every module may use. Nothing here reaches a running node but JSpecify's annotations. -->
+    <!-- Dependencies of every module. Only JSpecify's annotations are on a node's class path. -->
     <dependencies>
         <dependency>
             <groupId>org.jspecify</groupId>
@@ -397,7 +396,7 @@
                 <version>3.7.0</version>
                 <executions>
                     <execution>
-                        <id>rules-of-the-build</id>
+                        <id>enforce-build-rules</id>
                         <goals>
                             <goal>enforce</goal>
                         </goals>
@@ -452,9 +451,9 @@
                     <parameters>true</parameters>
                     <showWarnings>true</showWarnings>
                     <compilerArgs>
-                        <!-- "processing" complains of every annotation that no processor claims; "path" of the
-                             folder of test classes of a module in the reactor that has none; "classfile" of
-                             annotations in Vert.x whose own classes are not published with it. -->
+                        <!-- Disabled warnings: "processing" reports annotations that no processor claims, "path" the
+                             missing test class directory of a module without tests, and "classfile" Vert.x
+                             annotations whose classes are not published. -->
                         <arg>-Xlint:all,-processing,-path,-classfile</arg>
                         <arg>-Werror</arg>
                         <!-- When Maven runs on an older JDK, it forks a javac for each compilation. That process
@@ -590,7 +589,7 @@
             </build>
         </profile>
         <profile>
-            <!-- What ./coterie builds. Jars are made directly after compilation, so that the build can stop before
+            <!-- The launcher's build. Jars are created directly after compilation, so that the build can stop before
                  the phases that download test libraries and packaging plugins. -->
             <id>launcher</id>
             <build>
@@ -615,7 +614,7 @@
                         <artifactId>maven-enforcer-plugin</artifactId>
                         <executions>
                             <execution>
-                                <id>rules-of-the-build</id>
+                                <id>enforce-build-rules</id>
                                 <phase>none</phase>
                             </execution>
                         </executions>
@@ -631,7 +630,7 @@
             </build>
         </profile>
         <profile>
-            <!-- The formatter runs in Maven's own JVM and needs a late JDK there: JAVA_HOME=<JDK 25> mvn spotless:apply -->
+            <!-- The formatter runs in Maven's own JVM and needs a recent JDK: JAVA_HOME=<JDK 25> mvn spotless:apply -->
             <id>format</id>
             <activation>
                 <jdk>[21,)</jdk>

@@ -13,9 +13,9 @@
     <description>The commands, and the tests of whole processes</description>
 
     <properties>
-        <!-- Tests of whole nodes mostly wait, for leases and probes. NodeUnderTest has ports for so many. -->
+        <!-- Tests of whole nodes mostly wait, for leases and probes. NodeUnderTest has a port range for each fork. -->
         <tests.forks>3</tests.forks>
-        <!-- These tests run much code briefly: the optimizing JIT compiler would take 40 % of their CPU time. -->
+        <!-- These tests are short: the optimizing JIT compiler would take 40 % of their CPU time. -->
         <tests.jvm.flags>-XX:TieredStopAtLevel=1</tests.jvm.flags>
         <!-- Only the CI and long tiers download openapi-generator. -->
         <generator.phase>none</generator.phase>
@@ -179,7 +179,7 @@
             </dependencies>
         </profile>
         <profile>
-            <!-- ./coterie gathers the jars of a node. -->
+            <!-- Copies a node's jars for the launcher. -->
             <id>launcher</id>
             <build>
                 <plugins>

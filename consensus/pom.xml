@@ -10,7 +10,7 @@
     </parent>
     <artifactId>coterie-consensus</artifactId>
     <name>Coterie consensus</name>
-    <description>A log that the members agree on: Multi-Paxos</description>
+    <description>Multi-Paxos for the metadata log</description>
 
     <dependencies>
         <dependency>

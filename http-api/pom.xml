@@ -66,7 +66,7 @@
             <groupId>ch.qos.logback</groupId>
             <artifactId>logback-classic</artifactId>
         </dependency>
-        <!-- For bcrypt; it needs nothing else of Spring. -->
+        <!-- For bcrypt; it has no other Spring dependencies. -->
         <dependency>
             <groupId>org.springframework.security</groupId>
             <artifactId>spring-security-crypto</artifactId>

@@ -10,7 +10,7 @@
     </parent>
     <artifactId>coterie-replication</artifactId>
     <name>Coterie replication</name>
-    <description>A whole database node without sockets, its protocol and its peer transport</description>
+    <description>Quorum requests, repair, strong keys, membership and the peer transport</description>
 
     <dependencies>
         <dependency>

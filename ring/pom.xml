@@ -10,7 +10,7 @@
     </parent>
     <artifactId>coterie-ring</artifactId>
     <name>Coterie ring</name>
-    <description>Who owns which key: members, partitions, the claim, preference lists</description>
+    <description>The consistent-hash ring: members, partition assignment and preference lists</description>
 
     <build>
         <plugins>

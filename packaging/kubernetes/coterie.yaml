@@ -1,4 +1,4 @@
-# docs/installing.md says how to use this. It needs the Secret "coterie", with secret, root-token and dynamodb-key.
+# See docs/installing.md. This manifest needs the Secret "coterie", with secret, root-token and dynamodb-key.
 apiVersion: v1
 kind: ConfigMap
 metadata: {name: coterie}
@@ -80,7 +80,7 @@ spec:
       enableServiceLinks: false
       # As process 1, a node would lose a SIGTERM that arrives before the JVM has installed its handler.
       shareProcessNamespace: true
-      # For handing the data over; an ordinary stop takes seconds.
+      # Time for a leaving node to transfer its data; an ordinary stop takes seconds.
       terminationGracePeriodSeconds: 21600
       securityContext:
         runAsNonRoot: true
@@ -113,7 +113,7 @@ spec:
           ports:
             - {name: http, containerPort: 8101}
             - {name: peer, containerPort: 9101}
-          # A node that joins may wait five minutes for its turn before it listens.
+          # A node that joins may wait five minutes for another ring change before it listens.
           startupProbe:
             exec: {command: [/opt/coterie/kubernetes/probe.sh, live]}
             periodSeconds: 5

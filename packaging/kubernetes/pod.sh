@@ -2,13 +2,13 @@
 set_name=${POD_NAME%-*}
 ordinal=${POD_NAME##*-}
 http_port=${COTERIE_HTTP##*:}
-# start.sh writes the CA of the client port here, or nothing without TLS.
-ca_note=${TMPDIR:-/tmp}/coterie-ca
+# start.sh writes the path of the client port's CA here, or nothing without TLS.
+ca_path_file=${TMPDIR:-/tmp}/coterie-ca
 
 host_of() { echo "$set_name-$1.$PEER_DOMAIN"; }
 
 read_tls() {
-    ca=$(cat "$ca_note")
+    ca=$(cat "$ca_path_file")
     scheme=http${ca:+s}
 }
 

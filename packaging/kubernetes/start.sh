@@ -14,11 +14,11 @@ if [ -n "${COTERIE_DYNAMODB_KEY_FILE:-}" ] && [ ! -e "$COTERIE_DYNAMODB_KEY_FILE
 fi
 
 ca=$(coterie config print | sed -n 's/^tls\.ca: "\(.*\)"  *# .*/\1/p')
-echo "${ca:+${COTERIE_CA:-$ca}}" >"$ca_note"
+echo "${ca:+${COTERIE_CA:-$ca}}" >"$ca_path_file"
 read_tls
 
 # Sets $contact to a pod that responds, and $members to its view of the cluster.
-ask_cluster() {
+fetch_members() {
     for contact in 0 1 2; do
         [ "$contact" != "$ordinal" ] || continue
         members=$(sed -n '1s/^/Authorization: Bearer /p' "$COTERIE_ROOT_TOKEN_FILE" |
@@ -35,7 +35,7 @@ id=$(stored_id)
 if [ -z "$id" ] && [ "$ordinal" -lt 3 ] && [ "$FOUNDING" = true ]; then
     id=$POD_NAME
 elif [ -z "$id" ]; then
-    until ask_cluster; do
+    until fetch_members; do
         echo "coterie: the volume is empty, and no other member responds; retrying" >&2
         # Unlike sleep, wait is interrupted by a trap.
         sleep 5 &

@@ -3,8 +3,8 @@
 # Run it after each change of the pod template or the ConfigMap. It is safe to interrupt and to run again.
 set -eu
 name=${STATEFULSET:-coterie}
-pod_line='{.metadata.name} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}'
-set_line='{.metadata.generation}:{.status.observedGeneration}:{.status.updateRevision}'
+pod_fields='{.metadata.name} {.metadata.labels.controller-revision-hash} {.status.conditions[?(@.type=="Ready")].status}'
+set_fields='{.metadata.generation}:{.status.observedGeneration}:{.status.updateRevision}'
 # Runs in a pod, whose image may be too old to have pod.sh.
 get_safety='ca=$(cat "${TMPDIR:-/tmp}/coterie-ca" 2>/dev/null)
 sed -n "1s/^/Authorization: Bearer /p" "$COTERIE_ROOT_TOKEN_FILE" |
@@ -22,18 +22,18 @@ kubectl "$@" patch statefulset "$name" \
     -p '{"spec":{"template":{"metadata":{"annotations":{"checksum/config":"'"$checksum"'"}}}}}' >/dev/null
 
 while :; do
-    state=$(kubectl "$@" get statefulset "$name" -o "jsonpath=$set_line:{.spec.replicas}:{.status.availableReplicas}")
+    state=$(kubectl "$@" get statefulset "$name" -o "jsonpath=$set_fields:{.spec.replicas}:{.status.availableReplicas}")
     IFS=: read -r generation observed revision replicas available <<END
 $state
 END
     # A pod that is being deleted gets a suffix, and so does not count as ready.
     pods=$(kubectl "$@" get pods -l "app=$name" \
-        -o "jsonpath={range .items[*]}$pod_line{.metadata.deletionTimestamp}{\"\\n\"}{end}")
+        -o "jsonpath={range .items[*]}$pod_fields{.metadata.deletionTimestamp}{\"\\n\"}{end}")
     ready=$(echo "$pods" | grep -c ' True$' || true)
     outdated=$(echo "$pods" | grep -vF " $revision " || true)
-    # An outdated pod that is down goes first: the update may be what repairs it.
+    # An outdated pod that is down is restarted first: the update may be what repairs it.
     next=$(echo "$outdated" | grep -v ' True' | tail -n 1)
-    obstacle="${available:-0} of $replicas pods are available"
+    wait_reason="${available:-0} of $replicas pods are available"
     if [ "$generation" != "$observed" ]; then
         next=
     elif [ "$ready" = "$replicas" ] && [ "${available:-0}" = "$replicas" ] &&
@@ -43,7 +43,7 @@ END
         safety=$(kubectl "$@" exec "${pods%% *}" -c coterie -- sh -c "$get_safety") || safety=
         verdict=$(printf '%s\n' "$safety" | sed -n 's/^{"verdict":"\([^"]*\)".*/\1/p')
         reason=$(printf '%s\n' "$safety" | sed -n 's/^[^}]*"text":"\([^"]*\)".*/ \1/p')
-        obstacle="the cluster's health is ${verdict:-unknown}.$reason"
+        wait_reason="the cluster's health is ${verdict:-unknown}.$reason"
         if [ "$verdict" = safe ]; then
             [ -n "$outdated" ] || break
             next=$(echo "$outdated" | tail -n 1)
@@ -52,7 +52,7 @@ END
     if [ -n "$next" ]; then
         kubectl "$@" delete pod "${next%% *}"
     else
-        echo "waiting: $obstacle"
+        echo "waiting: $wait_reason"
     fi
     sleep 5
 done

@@ -28,10 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/**
- * The image's and the manifests' settings, and what the pod's scripts ask of stand-ins for curl and
- * coterie.
- */
+/** Checks the settings of the image and the manifests, and runs the scripts with fake commands. */
 @Tag("ci")
 class KubernetesTest {
 
@@ -52,19 +49,19 @@ class KubernetesTest {
                         .matcher(Files.readString(Shell.SOURCES.resolve("Dockerfile")))
                         .results()
                         .toList()) {
-            shell = shell.with(variable.group(1), local(variable.group(2)));
+            shell = shell.with(variable.group(1), withTestPaths(variable.group(2)));
         }
         for (JsonNode variable : manifest("StatefulSet").findValue("env")) {
             shell =
                     variable.has("value")
                             ? shell.with(
                                     variable.get("name").asText(),
-                                    local(variable.get("value").asText()))
+                                    withTestPaths(variable.get("value").asText()))
                             : shell;
         }
         Files.writeString(
                 directory.resolve("coterie.yaml"),
-                local(manifest("ConfigMap").at("/data/coterie.yaml").asText()));
+                withTestPaths(manifest("ConfigMap").at("/data/coterie.yaml").asText()));
         shell.run(
                 """
                 echo abcdefghijklmnopqrstuvwxyz | tee secret root-token token dynamodb-key
@@ -89,7 +86,7 @@ class KubernetesTest {
         return shell;
     }
 
-    private String local(String text) {
+    private String withTestPaths(String text) {
         return text.replaceAll("/(etc|run|var/lib)/coterie", directory.toString())
                 .replace("$(POD_NAMESPACE)", "ns");
     }
@@ -101,7 +98,7 @@ class KubernetesTest {
                                 Shell.SOURCES.resolve("kubernetes/coterie.yaml").toFile())
                         .readAll()
                         .stream()
-                        .filter(one -> one.path("kind").asText().equals(kind))
+                        .filter(document -> document.path("kind").asText().equals(kind))
                         .findFirst()
                         .orElseThrow();
     }
@@ -117,12 +114,14 @@ class KubernetesTest {
         return manifest("StatefulSet").at("/spec/template/spec/containers/0" + pointer);
     }
 
-    private void store(String id) throws IOException {
+    private void storeNodeId(String id) throws IOException {
         Files.writeString(directory.resolve("coterie.folder"), "format 3\nnode " + id + "\n");
     }
 
-    /** As which node the pod starts, by the rules of {@code serve}. */
-    private NodeIdentity started(Shell pod) throws Exception {
+    /**
+     * Runs start.sh, and returns the identity that {@code serve} would derive from its arguments.
+     */
+    private NodeIdentity startPod(Shell pod) throws Exception {
         SettingSources sources =
                 new SettingSources()
                         .file(directory.resolve("coterie.yaml"))
@@ -132,28 +131,28 @@ class KubernetesTest {
                                     throw new AssertionError(unknown);
                                 });
         String[] words = pod.run(script("")).strip().split(" ", -1);
-        for (int at = 1; at < words.length; at += 2) {
-            String flag = words[at];
+        for (int i = 1; i < words.length; i += 2) {
+            String flag = words[i];
             sources.flag(
                     Stream.of(Setting.values())
                             .filter(setting -> flag.equals("--" + setting.key()))
                             .findFirst()
                             .orElseThrow(),
-                    words[at + 1]);
+                    words[i + 1]);
         }
         return Configuration.from(sources).identity();
     }
 
     @Test
-    void aFirstPodFoundsUntilItIsToldNotTo() throws Exception {
-        NodeIdentity initialMember = started(pod("coterie-0"));
+    void anInitialPodBootstrapsOnlyWhileFoundingIsTrue() throws Exception {
+        NodeIdentity initialMember = startPod(pod("coterie-0"));
         assertThat(initialMember.cluster())
                 .hasSize(3)
                 .containsEntry(initialMember.id(), initialMember.advertisePeer());
         assertThat(manifest("StatefulSet").findValuesAsText("containerPort"))
                 .containsExactly(
                         "" + initialMember.http().port(), "" + initialMember.peer().port());
-        assertThat(started(pod("coterie-0").with("FOUNDING", false)).join())
+        assertThat(startPod(pod("coterie-0").with("FOUNDING", false)).join())
                 .asString()
                 .contains("coterie-1.coterie-peers.ns.svc:9101");
         assertThat(manifest("PodDisruptionBudget").at("/spec/selector"))
@@ -162,10 +161,10 @@ class KubernetesTest {
 
     @Test
     void aLaterPodJoinsUnderAnIdThatStaysWithItsVolume() throws Exception {
-        NodeIdentity first = started(pod("coterie-3"));
+        NodeIdentity first = startPod(pod("coterie-3"));
         assertThat(first.join()).isNotNull();
-        store(first.id().value());
-        assertThat(started(pod("coterie-3").with("POD_UID", "bb-2")).id().value())
+        storeNodeId(first.id().value());
+        assertThat(startPod(pod("coterie-3").with("POD_UID", "bb-2")).id().value())
                 .isEqualTo("coterie-3-aa");
     }
 
@@ -180,7 +179,7 @@ class KubernetesTest {
                 """
                         .formatted(name, id, "coterie-peers.ns.svc");
         NodeIdentity node =
-                started(
+                startPod(
                         pod(name)
                                 .with("FOUNDING", false)
                                 .with("MEMBERS", members)
@@ -194,10 +193,10 @@ class KubernetesTest {
         Path volume = Files.createDirectory(directory.resolve("volume"));
         Files.writeString(volume.resolve("pod-id"), "coterie-3-stale");
         Shell pod = pod("coterie-3").with("COTERIE_DATA", volume);
-        started(pod);
+        startPod(pod);
         assertThat(volume).isEmptyDirectory();
         Files.writeString(volume.resolve("coterie.folder"), "node coterie-3-old\n");
-        assertThat(started(pod).id().value()).isEqualTo("coterie-3-old");
+        assertThat(startPod(pod).id().value()).isEqualTo("coterie-3-old");
     }
 
     @ParameterizedTest
@@ -209,7 +208,7 @@ class KubernetesTest {
             throws Exception {
         Shell pod = pod("coterie-3").with("SCALE", "{\"spec\": {\"replicas\": 3}}");
         Files.writeString(directory.resolve("printed"), printed + "\n");
-        store(started(pod).id().value());
+        storeNodeId(startPod(pod).id().value());
         assertThat(directory.resolve("requests"))
                 .content()
                 .contains(ca + " -H @- " + scheme + "://coterie-0.");
@@ -228,7 +227,7 @@ class KubernetesTest {
     }
 
     @Test
-    void aFailedProbeRestartsTheNodeSoonAndTheHostDoesNotChooseTheShards() throws Exception {
+    void aFailedProbeRestartsTheNodeSoonAndShardsMatchTheCpuRequest() throws Exception {
         for (String probe : List.of("/startupProbe", "/livenessProbe")) {
             assertThat(container(probe + "/terminationGracePeriodSeconds").asInt())
                     .isBetween(60, 120);
@@ -244,7 +243,8 @@ class KubernetesTest {
     /**
      * Runs update.sh, and returns what it prints.
      *
-     * @param rounds a row for each: the available pods, the cluster's health, and each pod's state
+     * @param rounds one line per polling round: the available pods, the cluster's health, and each
+     *     pod's state
      */
     private List<String> update(String configuration, String rounds) throws Exception {
         Files.writeString(directory.resolve("rounds"), rounds);
@@ -385,17 +385,18 @@ class KubernetesTest {
         "'\"replicas\": 1', false",
         "'', false"
     })
-    void aPodLeavesTheRingOnlyWhenItIsScaledAway(String spec, boolean leaves) throws Exception {
+    void aPodLeavesTheRingOnlyWhenAScaleDownRemovesIt(String spec, boolean leaves)
+            throws Exception {
         Shell pod =
                 pod("coterie-3")
                         .with(
                                 "SCALE",
                                 "{\"spec\": {\n" + spec + "},\n\"status\": {\"replicas\": 3}}");
-        store(started(pod).id().value());
-        String asked = pod.run(script("/lifecycle/preStop/exec")).strip();
-        assertThat(asked.startsWith("leave coterie-3-aa --wait")).isEqualTo(leaves);
+        storeNodeId(startPod(pod).id().value());
+        String command = pod.run(script("/lifecycle/preStop/exec")).strip();
+        assertThat(command.startsWith("leave coterie-3-aa --wait")).isEqualTo(leaves);
         if (leaves) {
-            assertThat(Main.commands().parseArgs(asked.split(" ", -1)).errors()).isEmpty();
+            assertThat(Main.commands().parseArgs(command.split(" ", -1)).errors()).isEmpty();
         }
     }
 }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The alerts and the dashboard, against the metrics of a running node. */
+/** Checks the alerts and the dashboard against the metrics of a running node. */
 @Tag("ci")
 class MonitoringTest {
 
@@ -42,8 +42,8 @@ class MonitoringTest {
                         new HostContext(
                                 1,
                                 "test",
-                                broken -> {
-                                    throw new AssertionError(broken);
+                                failure -> {
+                                    throw new AssertionError(failure);
                                 }));
         cluster.start();
         try {
@@ -67,30 +67,30 @@ class MonitoringTest {
 
     @ParameterizedTest
     @ValueSource(strings = {"alerts.yml", "dashboard.json"})
-    void eachMetricAndLabelThatIsAskedForIsThere(String file) throws IOException {
+    void everyQueriedMetricAndLabelExists(String file) throws IOException {
         Pattern selector = Pattern.compile("((?:coterie|jvm|process)_\\w+)(?:\\{([^}]*))?");
         assertThat(queries(file).stream().flatMap(query -> selector.matcher(query).results()))
                 .hasSizeGreaterThan(10)
-                .allSatisfy(asked -> {
+                .allSatisfy(match -> {
                     List<String> labels =
-                            Stream.of(Objects.toString(asked.group(2), "").split(",", -1))
+                            Stream.of(Objects.toString(match.group(2), "").split(",", -1))
                                     .filter(label -> label.matches("(?!job)\\w+=\".*"))
                                     .toList();
                     assertThat(
                                     metrics.lines()
                                             .anyMatch(line ->
-                                                    line.matches(asked.group(1) + "[ {].*")
+                                                    line.matches(match.group(1) + "[ {].*")
                                                             && labels.stream()
                                                                     .allMatch(line::contains)))
-                            .as(asked.group())
+                            .as(match.group())
                             .isTrue();
                 });
     }
 
     @Test
-    void promtoolTakesTheQueriesAndFindsFaultOnlyWithTheOldNames() throws Exception {
+    void promtoolAcceptsTheQueriesAndWarnsOnlyAboutLegacyMetricNames() throws Exception {
         Shell shell = new Shell(directory);
-        shell.assume("promtool");
+        shell.assumeInstalled("promtool");
         var rules =
                 queries("dashboard.json").stream()
                         .map(query ->

@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Each way to install Coterie ends in a node that stores a value. */
+/** Installs each package, starts a node, and writes and reads a value. */
 @Tag("ci")
 class PackagesTest {
 
@@ -27,14 +27,14 @@ class PackagesTest {
     private static void assertServes(Shell shell, String serve) throws Exception {
         Process node = shell.start("exec \"$LAUNCHER\" " + serve);
         try {
-            List<String> said = new ArrayList<>();
+            List<String> output = new ArrayList<>();
             String ready =
                     node.inputReader(UTF_8)
                             .lines()
-                            .peek(said::add)
+                            .peek(output::add)
                             .filter(line -> line.startsWith("ready "))
                             .findFirst()
-                            .orElseThrow(() -> new AssertionError(said));
+                            .orElseThrow(() -> new AssertionError(output));
             assertThat(
                             shell.with("COTERIE_URL", ready.split(" ", -1)[1])
                                     .run(
@@ -61,7 +61,7 @@ class PackagesTest {
     }
 
     @Test
-    void theArchiveRunsFromADirectoryWithBlanksOnARuntimeAlone() throws Exception {
+    void theArchiveRunsFromADirectoryWithSpacesWithoutAJdk() throws Exception {
         Path home = directory.resolve("my apps/coterie-" + Shell.VERSION);
         Shell shell = new Shell(directory).with("LAUNCHER", home.resolve("coterie"));
         shell.run(
@@ -98,7 +98,7 @@ class PackagesTest {
                     .allMatch(licences::contains);
             assumeTrue(
                     Files.exists(Shell.SOURCES.resolve("target/bom.json")),
-                    "CycloneDX makes no bill offline");
+                    "CycloneDX creates no bill of materials offline");
             assertThat(
                             new JsonMapper()
                                     .readTree(home.resolve("licenses/bom.json").toFile())
@@ -109,7 +109,7 @@ class PackagesTest {
     }
 
     @Test
-    void aPreparedArchiveRunsWithItsCachesAndAlsoWithDamagedOnes() throws Exception {
+    void aPreparedArchiveRunsWithItsCachesAndWithCorruptOnes() throws Exception {
         Path home = directory.resolve("my apps/coterie-" + Shell.VERSION);
         Shell shell = new Shell(directory).with("LAUNCHER", home.resolve("coterie"));
         shell.run(
@@ -120,7 +120,7 @@ class PackagesTest {
         // In this mode the JVM fails if it cannot use its cache.
         assertServes(shell.with("_JAVA_OPTIONS", "-XX:AOTMode=on"), "dev --http-port 0");
         shell.run(
-                "for cache in my*/*/lib/node/*.aot; do test -s \"$cache\"; echo damaged >\"$cache\"; done");
+                "for cache in my*/*/lib/node/*.aot; do test -s \"$cache\"; echo corrupt >\"$cache\"; done");
         assertServes(shell, "dev --http-port 0");
     }
 
@@ -128,7 +128,7 @@ class PackagesTest {
     void theDebianPackageInstallsIntoAnEmptyRootAndItsUnitRunsANode() throws Exception {
         Path root = directory.resolve("root");
         Shell shell = new Shell(directory).with("LAUNCHER", root.resolve("usr/bin/coterie"));
-        shell.assume("dpkg");
+        shell.assumeInstalled("dpkg");
         String dpkg =
                 "dpkg --root=\"$PWD/root\" --log=dpkg.log --force-not-root,script-chrootless,depends ";
         shell.run(
@@ -146,7 +146,7 @@ class PackagesTest {
         assertThat(unit)
                 .containsEntry("StartLimitIntervalSec", "0")
                 .containsEntry("RestartPreventExitStatus", "2 3");
-        // What systemd would do, below this root.
+        // Emulates systemd's setup inside the test's root directory.
         shell.run(
                 "mkdir -p root/var/log/"
                         + unit.getProperty("LogsDirectory")
@@ -168,9 +168,9 @@ class PackagesTest {
     }
 
     @Test
-    void systemdKnowsEachLineOfTheUnitAndFindsItHardened() throws Exception {
+    void systemdAcceptsTheUnitAndRatesItHardened() throws Exception {
         Shell shell = new Shell(directory);
-        shell.assume("systemd-analyze");
+        shell.assumeInstalled("systemd-analyze");
         assertThat(
                         shell.run(
                                 "systemd-analyze security --offline=true --threshold=20 "

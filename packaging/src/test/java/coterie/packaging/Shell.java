@@ -9,7 +9,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Runs scripts in a directory, with nothing in their environment but what is given. */
+/** Runs scripts in a directory, with only the given environment variables. */
 record Shell(Path dir, Map<String, String> environment) {
 
     static final Path ROOT = Path.of(System.getProperty("coterie.root"));
@@ -31,9 +31,9 @@ record Shell(Path dir, Map<String, String> environment) {
     }
 
     Shell with(String name, Object value) {
-        Map<String, String> more = new HashMap<>(environment);
-        more.put(name, value.toString());
-        return new Shell(dir, more);
+        Map<String, String> extended = new HashMap<>(environment);
+        extended.put(name, value.toString());
+        return new Shell(dir, extended);
     }
 
     Process start(String script) throws IOException {
@@ -46,7 +46,7 @@ record Shell(Path dir, Map<String, String> environment) {
         return builder.start();
     }
 
-    /** What the script prints; it must end with 0. */
+    /** Asserts that the script exits with 0, and returns its output. */
     String run(String script) throws IOException, InterruptedException {
         Process process = start(script);
         String printed = new String(process.getInputStream().readAllBytes(), UTF_8);
@@ -54,8 +54,8 @@ record Shell(Path dir, Map<String, String> environment) {
         return printed;
     }
 
-    /** Skips the test where a program is missing. */
-    void assume(String program) throws IOException, InterruptedException {
-        assumeTrue(start("command -v " + program).waitFor() == 0, "there is no " + program);
+    /** Skips the test if a program is missing. */
+    void assumeInstalled(String program) throws IOException, InterruptedException {
+        assumeTrue(start("command -v " + program).waitFor() == 0, program + " is not installed");
     }
 }

@@ -1,4 +1,4 @@
-/** Tests of what the build has packed, used as an operator would. */
+/** Tests of the packages and deployment files. */
 @NullMarked
 package coterie.packaging;
 
