@@ -46,7 +46,7 @@ class KubernetesTest {
                         .with("SERVICE_ACCOUNT", directory);
         for (MatchResult variable :
                 Pattern.compile("(COTERIE_\\w+)=(\\S+)")
-                        .matcher(Files.readString(Shell.SOURCES.resolve("Dockerfile")))
+                        .matcher(Files.readString(Shell.ROOT.resolve("Dockerfile")))
                         .results()
                         .toList()) {
             shell = shell.with(variable.group(1), withTestPaths(variable.group(2)));
@@ -371,8 +371,8 @@ class KubernetesTest {
 
     @Test
     void theBaseImageIsPinned() throws IOException {
-        assertThat(Files.readAllLines(Shell.SOURCES.resolve("Dockerfile")))
-                .filteredOn(line -> line.contains("eclipse-temurin"))
+        assertThat(Files.readAllLines(Shell.ROOT.resolve("Dockerfile")))
+                .filteredOn(line -> line.contains("eclipse-temurin:"))
                 .singleElement()
                 .asString()
                 .containsPattern("@sha256:\\p{XDigit}{64}$");
