@@ -38,8 +38,9 @@
     <properties>
         <project.build.sourceEncoding>UTF-8</project.build.sourceEncoding>
         <project.build.outputTimestamp>2026-01-01T00:00:00Z</project.build.outputTimestamp>
-        <jdk.version.range>[25,26)</jdk.version.range>
+        <jdk.version.range>[25,)</jdk.version.range>
         <jdk.release>25</jdk.release>
+        <compiler.warnings.flag>-Werror</compiler.warnings.flag>
 
         <archunit.version>1.5.0</archunit.version>
         <assertj.version>3.27.7</assertj.version>
@@ -410,6 +411,12 @@
                                     <version>[17,)</version>
                                     <message>Maven itself needs Java 17 or later here; it finds JDK 25 by itself.</message>
                                 </requireJavaVersion>
+                                <requireOS>
+                                    <family>!windows</family>
+                                    <!-- The Java client needs no Unix shell. -->
+                                    <level>WARN</level>
+                                    <message>On Windows, build and run Coterie in WSL: wsl --install</message>
+                                </requireOS>
                                 <dependencyConvergence/>
                                 <banDuplicatePomDependencyVersions/>
                                 <bannedDependencies>
@@ -432,7 +439,7 @@
                 <executions>
                     <execution>
                         <!-- Maven names the execution when it fails, so its id is the message. -->
-                        <id>JDK-25-is-needed-but-was-not-found.-Install-it-or-set-JAVA25_HOME</id>
+                        <id>JDK 25 or later is needed. To find or install one, run: export JAVA_HOME=`./coterie --java-home`</id>
                         <goals>
                             <goal>select-jdk-toolchain</goal>
                         </goals>
@@ -455,7 +462,7 @@
                              missing test class directory of a module without tests, and "classfile" Vert.x
                              annotations whose classes are not published. -->
                         <arg>-Xlint:all,-processing,-path,-classfile</arg>
-                        <arg>-Werror</arg>
+                        <arg>${compiler.warnings.flag}</arg>
                         <!-- When Maven runs on an older JDK, it forks a javac for each compilation. That process
                              exits before the optimizing JIT compiler pays off. -->
                         <arg>-J-XX:TieredStopAtLevel=1</arg>
@@ -484,6 +491,16 @@
     </build>
 
     <profiles>
+        <profile>
+            <!-- A newer compiler may add warnings, which must not fail a user's build. -->
+            <id>newer-jdk</id>
+            <activation>
+                <jdk>[26,)</jdk>
+            </activation>
+            <properties>
+                <compiler.warnings.flag>-nowarn</compiler.warnings.flag>
+            </properties>
+        </profile>
         <profile>
             <!-- The second tier of tests, without the first: mvn verify -Pci -->
             <id>ci</id>
@@ -537,7 +554,7 @@
                                     <rules>
                                         <requireJavaVersion>
                                             <version>${jdk.version.range}</version>
-                                            <message>-Plint needs Maven itself to run on JDK 25: set JAVA_HOME.</message>
+                                            <message>-Plint needs Maven itself to run on JDK 25 or later: set JAVA_HOME.</message>
                                         </requireJavaVersion>
                                     </rules>
                                 </configuration>
