@@ -10,8 +10,12 @@ import java.io.StringReader;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Properties;
+import java.util.Set;
+import java.util.jar.JarFile;
+import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
@@ -47,14 +51,15 @@ class PackagesTest {
         }
     }
 
-    private static List<Path> linkTargets(Path home) throws IOException {
+    /** Follows links instead of listing directories, which may hold a user's own files. */
+    private static List<Path> linkTargets(Path page, Set<Path> visited) throws IOException {
         List<Path> targets = new ArrayList<>();
-        try (Stream<Path> files = Files.walk(home)) {
-            for (Path page : files.filter(file -> file.toString().endsWith(".md")).toList()) {
-                Pattern.compile("]\\(([^):#]+)[#)]")
-                        .matcher(Files.readString(page))
-                        .results()
-                        .forEach(link -> targets.add(page.resolveSibling(link.group(1))));
+        if (page.toString().endsWith(".md") && Files.exists(page) && visited.add(page)) {
+            Matcher link = Pattern.compile("]\\(([^):#]+)[#)]").matcher(Files.readString(page));
+            while (link.find()) {
+                Path target = page.resolveSibling(link.group(1)).normalize();
+                targets.add(target);
+                targets.addAll(linkTargets(target, visited));
             }
         }
         return targets;
@@ -83,7 +88,7 @@ class PackagesTest {
         assertThat(home.resolve("LICENSE")).exists();
         assertThat(home.resolve("samples/cities.ndjson")).exists();
         assertThat(home.resolve("kubernetes/coterie.yaml")).exists();
-        assertThat(linkTargets(home))
+        assertThat(linkTargets(home.resolve("README.md"), new HashSet<>()))
                 .hasSizeGreaterThan(100)
                 .filteredOn(Files::notExists)
                 .isEmpty();
@@ -109,11 +114,34 @@ class PackagesTest {
     }
 
     @Test
-    void aPreparedArchiveRunsWithItsCachesAndWithCorruptOnes() throws Exception {
+    void theClientHasAModuleNameAndASourcesJar() throws IOException {
+        Path prefix = Shell.ROOT.resolve("client/target/coterie-client-" + Shell.VERSION);
+        try (JarFile classes = new JarFile(prefix + ".jar");
+                JarFile sources = new JarFile(prefix + "-sources.jar")) {
+            assertThat(classes.getManifest().getMainAttributes().getValue("Automatic-Module-Name"))
+                    .isEqualTo("coterie.client");
+            assertThat(sources.getEntry("coterie/client/Coterie.java")).isNotNull();
+        }
+    }
+
+    @Test
+    void theBundleRunsOnItsOwnRuntimeWithValidAndWithCorruptCaches() throws Exception {
         Path home = directory.resolve("my apps/coterie-" + Shell.VERSION);
-        Shell shell = new Shell(directory).with("LAUNCHER", home.resolve("coterie"));
-        shell.run(
-                "mkdir 'my apps'; tar -xzf \"$SOURCES/target/coterie-$VERSION.tar.gz\" -C 'my apps'");
+        new Shell(directory)
+                .run(
+                        """
+                        mkdir 'my apps' bin
+                        bundle=$("$SOURCES/bundle-runtime.sh" "$SOURCES/target/coterie-$VERSION.tar.gz" .)
+                        tar -xzf "$bundle" -C 'my apps'
+                        for tool in cat chmod dirname env grep mkdir mkfifo mv rm; do ln -s "$(command -v $tool)" bin; done
+                        """);
+        Shell shell =
+                new Shell(directory)
+                        .with("LAUNCHER", home.resolve("coterie"))
+                        .with("JAVA_HOME", "")
+                        .with("PATH", directory.resolve("bin"));
+        assertThat(shell.run("\"$LAUNCHER\" --java-home"))
+                .isEqualTo(home.toRealPath() + "/runtime\n");
 
         shell.run("\"$LAUNCHER\" prepare");
 
