@@ -24,6 +24,8 @@
                 <include>samples/*</include>
                 <!-- The manual links to these. -->
                 <include>CONTRIBUTING.md</include>
+                <include>SECURITY.md</include>
+                <include>benchmarks/README.md</include>
                 <include>packaging/kubernetes/coterie.yaml</include>
                 <include>packaging/monitoring/*</include>
                 <include>replication/WIRE-FORMAT.md</include>
