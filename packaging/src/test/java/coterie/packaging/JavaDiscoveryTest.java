@@ -23,13 +23,8 @@ class JavaDiscoveryTest {
                 Files.readString(Shell.ROOT.resolve("coterie"))
                         .replaceAll(" /(usr|opt|home|Library)/", " $1/"));
         Shell shell = new Shell(directory);
-        shell.run(
-                """
-                chmod +x coterie
-                mkdir bin
-                for tool in chmod dirname grep mkdir; do ln -s "$(command -v $tool)" bin; done
-                """);
-        return shell.with("PATH", directory.resolve("bin"))
+        shell.run("chmod +x coterie");
+        return shell.withOnlyPrograms("chmod dirname grep mkdir")
                 .with("HOME", "user")
                 .with("JAVA_HOME", "jdk");
     }

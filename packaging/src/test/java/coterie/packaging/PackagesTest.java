@@ -71,17 +71,16 @@ class PackagesTest {
         Shell shell = new Shell(directory).with("LAUNCHER", home.resolve("coterie"));
         shell.run(
                 """
-                mkdir -p 'my apps' 'a jre/bin' bin
+                mkdir -p 'my apps' 'a jre/bin'
                 tar -xzf "$SOURCES/target/coterie-$VERSION.tar.gz" -C 'my apps'
                 cp "$JAVA_HOME/release" 'a jre'
                 printf '#!/bin/sh\\n: >used; exec "%s/bin/java" "$@"' "$JAVA_HOME" >'a jre/bin/java'
                 chmod +x 'a jre/bin/java'
-                for tool in dirname grep; do ln -s "$(command -v $tool)" bin; done
                 """);
 
         assertServes(
                 shell.with("JAVA_HOME", directory.resolve("a jre"))
-                        .with("PATH", directory.resolve("bin")),
+                        .withOnlyPrograms("dirname grep"),
                 "dev --http-port 0");
 
         assertThat(directory.resolve("used")).exists();
@@ -130,16 +129,15 @@ class PackagesTest {
         new Shell(directory)
                 .run(
                         """
-                        mkdir 'my apps' bin
-                        bundle=$("$SOURCES/bundle-runtime.sh" "$SOURCES/target/coterie-$VERSION.tar.gz" .)
+                        mkdir 'my apps'
+                        bundle=$(GZIP=-1 "$SOURCES/bundle-runtime.sh" "$SOURCES/target/coterie-$VERSION.tar.gz" .)
                         tar -xzf "$bundle" -C 'my apps'
-                        for tool in cat chmod dirname env grep mkdir mkfifo mv rm; do ln -s "$(command -v $tool)" bin; done
                         """);
         Shell shell =
                 new Shell(directory)
                         .with("LAUNCHER", home.resolve("coterie"))
                         .with("JAVA_HOME", "")
-                        .with("PATH", directory.resolve("bin"));
+                        .withOnlyPrograms("cat chmod dirname env grep mkdir mkfifo mv rm");
         assertThat(shell.run("\"$LAUNCHER\" --java-home"))
                 .isEqualTo(home.toRealPath() + "/runtime\n");
 

@@ -36,6 +36,20 @@ record Shell(Path dir, Map<String, String> environment) {
         return new Shell(dir, extended);
     }
 
+    /** Returns a shell whose PATH is the new directory {@code bin}, with only these programs. */
+    Shell withOnlyPrograms(String names) throws IOException, InterruptedException {
+        with("NAMES", names)
+                .run(
+                        """
+                        mkdir bin
+                        for name in $NAMES; do
+                            printf '#!/bin/sh\\nexec "%s" "$@"' "$(command -v $name)" >bin/$name
+                        done
+                        chmod +x bin/*
+                        """);
+        return with("PATH", dir.resolve("bin"));
+    }
+
     Process start(String script) throws IOException {
         ProcessBuilder builder =
                 new ProcessBuilder("/bin/sh", "-ec", script)
