@@ -26,6 +26,7 @@
                 <include>CONTRIBUTING.md</include>
                 <include>SECURITY.md</include>
                 <include>benchmarks/README.md</include>
+                <include>benchmarks/src/main/**/QuorumBenchmark.java</include>
                 <include>packaging/kubernetes/coterie.yaml</include>
                 <include>packaging/monitoring/*</include>
                 <include>replication/WIRE-FORMAT.md</include>
