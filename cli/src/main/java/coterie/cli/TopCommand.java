@@ -14,7 +14,10 @@ import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
 
 @Command(
         name = "top",
@@ -28,6 +31,13 @@ final class TopCommand implements Subcommand {
 
     private static final Duration TIMEOUT = Duration.ofSeconds(3);
     private static final String OPERATIONS = "coterie_operation_duration_seconds_count";
+    private static final String READS = "\"(strong-)?(get|list|snapshot|lock-get|dynamodb-read)\"";
+    private static final String WRITES =
+            "\"(strong-)?(put|update|delete|transaction|lock|dynamodb-write)\"";
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
 
     @Mixin private final ClientOptions client = new ClientOptions();
 
@@ -49,6 +59,10 @@ final class TopCommand implements Subcommand {
 
     @Override
     public Integer call() throws InterruptedException {
+        if (count < 0) {
+            throw new ParameterException(
+                    command.commandLine(), "--count '" + count + "' is less than 0");
+        }
         ApiClient any = new ApiClient(client.builder().timeout(TIMEOUT).build());
         SortedMap<String, String> members = any.members();
         MemberClients clients = client.members(any);
@@ -100,10 +114,8 @@ final class TopCommand implements Subcommand {
         return new TextTable<>(rows)
                 .column("NODE", Row::id)
                 .column("STATE", Row::state)
-                .column("READS/S", row -> row.rate(OPERATIONS, "\"(strong-)?(get|list|snapshot)"))
-                .column(
-                        "WRITES/S",
-                        row -> row.rate(OPERATIONS, "\"(strong-)?(put|delete|transaction|lock)"))
+                .column("READS/S", row -> row.rate(OPERATIONS, READS))
+                .column("WRITES/S", row -> row.rate(OPERATIONS, WRITES))
                 .column("5XX/S", row -> row.rate("coterie_http_requests_seconds_count", "5xx"))
                 .column("429/S", row -> row.rate("coterie_http_overloaded_total", ""))
                 .column("P50 MS", row -> row.millis(0.5))

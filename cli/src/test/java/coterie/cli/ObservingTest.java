@@ -29,6 +29,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** What a cluster tells of its work. */
 @Tag("ci")
@@ -148,6 +150,36 @@ class ObservingTest {
                         Scrape.of(String.format(Locale.ROOT, text, 10, 90, 1_100)));
         assertThat(TopCommand.lines(List.of(row)).getLast().split(" +", -1))
                 .startsWith("n1", "not-ready", "50", "0", "0", "0", "1", "25", "0", "0", "3");
+    }
+
+    @ParameterizedTest
+    @CsvSource({
+        "update, 0, 7",
+        "dynamodb-write, 0, 7",
+        "dynamodb-read, 7, 0",
+        "lock, 0, 7",
+        "lock-get, 7, 0"
+    })
+    void topCountsAnOperationAsAReadOrAWrite(String operation, String reads, String writes) {
+        Scrape grown =
+                Scrape.of(
+                        "coterie_operation_duration_seconds_count{operation=\""
+                                + operation
+                                + "\"} 7");
+
+        List<String> lines = TopCommand.lines(List.of(new TopCommand.Row("n1", grown, grown, 1)));
+
+        assertThat(lines.getLast().split(" +", -1)).startsWith("n1", "not-ready", reads, writes);
+    }
+
+    @Test
+    void topRejectsANegativeCount() {
+        String url = "--url=http://127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
+
+        Ended ended = Ended.of("top", "--count=-1", url);
+
+        assertThat(ended.status()).isEqualTo(2);
+        assertThat(ended.err()).contains("--count '-1' is less than 0");
     }
 
     @Test
