@@ -11,7 +11,7 @@ import { ringView } from "./ring.js";
 import { safetyView } from "./safety.js";
 import { tablesView } from "./tables.js";
 import { trialView } from "./trial.js";
-import { VERDICTS, colour, count } from "./words.js";
+import { VERDICTS, access, colour, count } from "./words.js";
 
 const POLL_MILLIS = 2_000;
 
@@ -104,7 +104,7 @@ function arrived(next) {
   show(part("#summary"), `${count(cluster.members.length, "member")} · epoch ${cluster.epoch}`);
   show(
     part("#caller"),
-    h("span", { class: "quiet" }, `${caller.name}: ${caller.roles.join(", ")} `),
+    h("span", { class: "quiet" }, `${access(caller)} `),
     hasToken()
       ? h("button", { onclick: () => signIn(null) }, "Sign out")
       : h("button", { onclick: () => askForToken(null) }, "Use a token"),

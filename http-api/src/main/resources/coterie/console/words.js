@@ -27,6 +27,20 @@ export function duration(seconds) {
   return seconds < 7200 ? `${Math.round(seconds / 60)} min` : `${Math.round(seconds / 3600)} h`;
 }
 
+/** @type {Record<string, string>} */
+const PERMISSIONS = { read: "read", write: "read and write", admin: "administer" };
+
+/** Who the caller is, and what its roles allow. @param {{name: string, roles: string[]}} caller */
+export function access({ name, roles }) {
+  const who = name === "anonymous" ? "Not signed in" : `Signed in as ${name}`;
+  if (roles.includes("admin:*")) return `${who} · full access`;
+  const permissions = roles.map((grant) => {
+    const [role = "", pattern = "*"] = grant.split(":");
+    return `${PERMISSIONS[role] ?? role} ${pattern === "*" ? "all buckets" : pattern}`;
+  });
+  return `${who} · may ${permissions.join(", ")}`;
+}
+
 /** Gives each name a colour, which it keeps while the page is open. */
 function palette() {
   const given = new Map();

@@ -16,7 +16,7 @@ import org.openqa.selenium.Keys;
 
 /** The console's views, in a real browser on a real cluster. */
 @Tag("ci")
-class StandardOutputTest extends ConsoleFixture {
+class ConsoleTest extends ConsoleFixture {
 
     private JsonNode whereIs(String bucket, String key) {
         return KeyPages.parse(
@@ -43,6 +43,7 @@ class StandardOutputTest extends ConsoleFixture {
         browser.sees(
                 "n4 default active 8 1 \\S+ test \\d+ [\\d.]+ MiB [\\d.]+ [MGT]iB.*all healthy");
         browser.type("Bucket", "carts");
+        browser.sees("Not signed in · full access");
         browser.hover("bob");
         browser.sees(sentenceOf("bob"));
         browser.inspect("ring");
@@ -242,7 +243,8 @@ class StandardOutputTest extends ConsoleFixture {
 
             browser.type("Token", reader + Keys.ENTER);
             browser.press("tea");
-            browser.sees("At risk.*shop: read:pri\\*.*requires the role write:prices");
+            browser.sees(
+                    "At risk.*Signed in as shop · may read pri\\*.*requires the role write:prices");
             assertThat(browser.text()).doesNotContain("salaries");
             assertThat(browser.offers("Write")).isFalse();
             browser.press("Change");
