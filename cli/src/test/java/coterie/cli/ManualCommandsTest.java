@@ -17,6 +17,8 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
@@ -29,8 +31,9 @@ import org.junit.jupiter.params.provider.CsvSource;
 /**
  * Types what the pages tell their readers to type, and sees what they show.
  *
- * <p>Behind {@code $} stands a line for the shell, behind {@code >} one for {@code ./coterie dev},
- * and below either what it prints, in which {@code …} stands for anything.
+ * <p>A block fenced as {@code sh} has commands for the shell, and one fenced as {@code dev} has
+ * input for {@code ./coterie dev}. A {@code text} block directly below has the output, in which
+ * {@code …} stands for anything. Only the last shell command of a block may print something.
  */
 @Timeout(300)
 @Tag("ci")
@@ -41,6 +44,9 @@ class ManualCommandsTest {
 
     private static final String CITIES = "samples/cities.ndjson";
 
+    private static final Pattern EXAMPLE =
+            Pattern.compile("(?s)```(sh|dev)\n(.*?)\n```(?:\n\n```text\n(.*?)```)?");
+
     @TempDir private Path dir;
 
     private final List<Process> started = new ArrayList<>();
@@ -49,27 +55,26 @@ class ManualCommandsTest {
     /** A command, and what the page shows of its output. */
     private record Step(boolean isForDev, String command, String shown) {
 
-        /** Those of a page, in its indented blocks. */
-        static List<Step> of(Path page) throws IOException {
+        static List<Step> of(String page) throws IOException {
             List<Step> steps = new ArrayList<>();
-            boolean isOutput = false;
-            for (String line : Files.readAllLines(page)) {
-                String text = line.startsWith("    ") ? line.substring(4) : "";
-                boolean isCommand = text.startsWith("$ ") || text.startsWith("> ");
-                if (isCommand) {
-                    steps.add(new Step(text.startsWith("> "), text.substring(2), ""));
-                } else if (isOutput && !text.isEmpty()) {
-                    steps.add(steps.removeLast().with(text));
+            Matcher example = EXAMPLE.matcher(Files.readString(ROOT.resolve(page)));
+            while (example.find()) {
+                boolean isForDev = example.group(1).equals("dev");
+                String input = example.group(2);
+                List<String> commands =
+                        isForDev ? List.of(input) : List.of(input.split("(?<!\\\\)\n", -1));
+                for (String silent : commands.subList(0, commands.size() - 1)) {
+                    steps.add(new Step(isForDev, silent, ""));
                 }
-                isOutput = isCommand || (isOutput && !text.isEmpty());
+                steps.add(
+                        new Step(
+                                isForDev,
+                                commands.getLast(),
+                                Objects.requireNonNullElse(example.group(3), "")));
             }
+            // Maven would run this test again, and the AWS CLI has its own tests.
+            steps.removeIf(step -> step.command().matches("(?s)(mvn|aws) .*"));
             return steps;
-        }
-
-        private Step with(String line) {
-            return command.endsWith("\\")
-                    ? new Step(isForDev, command + "\n" + line, "")
-                    : new Step(isForDev, command, shown + line + "\n");
         }
 
         /** Whether the output begins and ends as shown, and has all that is shown between. */
@@ -168,11 +173,13 @@ class ManualCommandsTest {
         }
         here.put("127.0.0.1:9104", "127.0.0.1:" + ports.getLast());
         Path said = dir.resolve("dev.txt");
-        Process dev = start(dev(page, ports.getFirst()), said);
+        List<Step> steps = Step.of(page);
+        assertThat(steps).hasSizeGreaterThan(1);
+        Process dev = start(dev(steps.removeFirst().command(), ports.getFirst()), said);
         PartitionableCluster.await("dev is ready", () -> read(said).contains("ready http://"));
         peers().forEach(here::putIfAbsent);
         try (BufferedWriter toDev = dev.outputWriter(StandardCharsets.UTF_8)) {
-            for (Step step : Step.of(ROOT.resolve(page))) {
+            for (Step step : steps) {
                 take(here(step), toDev, said);
             }
             toDev.write("quit\n");
@@ -181,12 +188,8 @@ class ManualCommandsTest {
     }
 
     /** How the page starts its cluster, but for the port, and with the log elsewhere. */
-    private static String dev(String page, int port) throws IOException {
-        String line =
-                Files.readAllLines(ROOT.resolve(page)).stream()
-                        .filter(text -> text.startsWith("    ./coterie dev"))
-                        .findFirst()
-                        .orElseThrow();
+    private static String dev(String line, int port) {
+        assertThat(line).startsWith("./coterie dev");
         return line.replace("./coterie dev", "2>log.txt ./coterie dev --http-port " + port);
     }
 

@@ -3,6 +3,7 @@ package coterie.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.config.Settings;
+import coterie.http.edge.ApiOperation;
 import coterie.manual.ManualPage;
 import java.net.URI;
 import java.net.http.HttpClient;
@@ -11,6 +12,7 @@ import java.net.http.HttpResponse.BodyHandlers;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
@@ -137,6 +139,10 @@ class MetricsPageTest {
         rows("## Labels").forEach((label, row) -> ofPage.put(label, ManualPage.code(row.get(1))));
         for (String label : List.of("method", "status")) {
             assertThat(ofPage.get(label)).isEqualTo(values("coterie_http_requests_seconds", label));
+        }
+        for (ApiOperation operation : ApiOperation.values()) {
+            assertThat(ofPage.get("operation"))
+                    .contains(operation.name().toLowerCase(Locale.ROOT).replace('_', '-'));
         }
         assertThat(ofPage.get("state")).isEqualTo(values("coterie_members", "state"));
     }
