@@ -6,10 +6,9 @@ import static org.junit.jupiter.api.Assumptions.assumeTrue;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.TimeUnit;
-import java.util.regex.Matcher;
-import java.util.regex.Pattern;
 
 /** Builds a released version from the project's history, and keeps it for later runs. */
 final class ReleasedBuild {
@@ -20,6 +19,9 @@ final class ReleasedBuild {
     private static final Path LOG = BUILDS.resolve("build.log");
     private static final long TIMEOUT_MINUTES = 30;
 
+    private static final Map<String, String> COMMITS =
+            Map.of("0.1.0", "5c7f553", "0.2.0", "702b986", "0.3.0", "9eec08f");
+
     private ReleasedBuild() {}
 
     /**
@@ -29,7 +31,7 @@ final class ReleasedBuild {
      */
     static String classPath(String version, String jars) throws IOException, InterruptedException {
         Path clone = Files.createDirectories(BUILDS).resolve(version);
-        String commit = commitOf(version);
+        String commit = Objects.requireNonNull(COMMITS.get(version), version);
         assumeTrue(
                 run(ROOT, "git", "cat-file", "-e", commit + "^{commit}"),
                 "this clone has no history");
@@ -39,15 +41,6 @@ final class ReleasedBuild {
         require(clone, "git", "checkout", "-q", commit);
         require(clone, "./coterie", "--version");
         return clone.resolve(jars) + "/*";
-    }
-
-    /** The changelog maps versions to commits. */
-    private static String commitOf(String version) throws IOException {
-        Matcher mapping =
-                Pattern.compile(Pattern.quote(version) + " is (?:commit )?(\\p{XDigit}{7,})")
-                        .matcher(Files.readString(ROOT.resolve("CHANGELOG.md")));
-        assertThat(mapping.find()).as("CHANGELOG.md names the commit of %s", version).isTrue();
-        return mapping.group(1);
     }
 
     private static void require(Path directory, String... command)
