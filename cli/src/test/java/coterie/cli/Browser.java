@@ -3,7 +3,6 @@ package coterie.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
-import coterie.ring.golden.Golden;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -225,7 +224,7 @@ final class Browser implements AutoCloseable {
 
     /**
      * Holds what is shown against the rules of accessibility, wide and light, and dark on a phone,
-     * and takes pictures of both. With -Dgolden.rewrite=true they go into the manual.
+     * and takes pictures of both.
      */
     void inspect(String name) throws IOException {
         screen(PHONE, 740, "dark");
@@ -233,29 +232,31 @@ final class Browser implements AutoCloseable {
                 .as(name + " fits a phone")
                 .isEqualTo(true);
         audit(name + "-phone");
-        screen(WIDE, 400, "light");
-        screen(
-                WIDE,
-                Math.clamp(
-                        (Long)
-                                Objects.requireNonNull(
-                                        run("return document.documentElement.scrollHeight")),
-                        560,
-                        1_250),
-                "light");
+        fitPage(1_250);
         audit(name);
         screen(WIDE, 800, "light");
     }
 
-    private void audit(String name) throws IOException {
-        Path manual = ROOT.resolve("docs/console/" + name + ".png");
-        boolean isForManual =
-                Boolean.getBoolean(Golden.REWRITE)
-                        && Files.readString(ROOT.resolve("docs/console.md"))
-                                .contains("/" + name + ".png");
-        Path picture = isForManual ? manual : Path.of("target", "console", name + ".png");
+    /** Saves the whole page as a screenshot of the manual. */
+    void illustrate(String name) throws IOException {
+        fitPage(2_000);
+        run("document.activeElement.blur(); scrollTo(0, 0)");
+        save(ROOT.resolve("docs/console").resolve(name + ".png"));
+    }
+
+    private void fitPage(int maxHeight) {
+        screen(WIDE, 400, "light");
+        Object height = Objects.requireNonNull(run("return document.documentElement.scrollHeight"));
+        screen(WIDE, Math.clamp((Long) height, 560, maxHeight), "light");
+    }
+
+    private void save(Path picture) throws IOException {
         Files.createDirectories(picture.resolveSibling(""));
         Files.write(picture, driver.getScreenshotAs(OutputType.BYTES));
+    }
+
+    private void audit(String name) throws IOException {
+        save(Path.of("target", "console", name + ".png"));
         if (Files.exists(AXE) || System.getenv("CI") != null) {
             if (run("return window.axe && 1") == null) {
                 run(Files.readString(AXE));
