@@ -16,7 +16,7 @@ import picocli.CommandLine;
 class SimulateCommandTest {
 
     private static final Pattern SHOWN =
-            Pattern.compile(" {4}\\$ \\./coterie simulate (.*)\n((?: {4}.*\n)+)");
+            Pattern.compile("```sh\n\\./coterie simulate (.*)\n```\n\n```text\n([^`]+)```");
 
     private static String run(int status, String arguments) {
         StringWriter text = new StringWriter();
@@ -37,8 +37,7 @@ class SimulateCommandTest {
 
         assertThat(SHOWN.matcher(page).results())
                 .hasSize(4)
-                .allSatisfy(shown ->
-                        assertThat(run(0, shown.group(1)).indent(4)).isEqualTo(shown.group(2)));
+                .allSatisfy(shown -> assertThat(run(0, shown.group(1))).isEqualTo(shown.group(2)));
     }
 
     @Test
