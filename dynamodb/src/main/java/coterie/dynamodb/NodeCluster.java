@@ -15,7 +15,7 @@ import java.util.List;
 record NodeCluster(Node node) implements Cluster {
     @Override
     public StrongKeys keys() {
-        return node;
+        return node.strongKeys();
     }
 
     @Override

@@ -9,6 +9,7 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.storage.version.Content;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -23,7 +24,8 @@ class WriteSamplerTest {
     private final Node node = troupe.node("n1");
     private long millis;
     private final WriteSampler sampler =
-            new WriteSampler(node, node, () -> TimeUnit.MILLISECONDS.toNanos(millis));
+            new WriteSampler(
+                    node.ordinaryKeys(), node, () -> TimeUnit.MILLISECONDS.toNanos(millis));
     private int written;
 
     private void pass(int many) {
@@ -51,7 +53,7 @@ class WriteSamplerTest {
     void aSampleHasTheTimesOfAllReplicasAndWhoHadTheWrite() {
         pass(50); // the disks are busy with the start
         troupe.onArrival((to, message) ->
-                !(to.value().equals("n3") && message instanceof PeerRequest.Replicate));
+                !(to.value().equals("n3") && message instanceof WriteRequest.Replicate));
         write(2, 1);
         assertThat(sampler.samples()).as("while n3 may still answer").isEmpty();
         troupe.crash("n3");

@@ -3,6 +3,7 @@ package coterie.replication;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.request.Coordinator;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
@@ -66,7 +67,7 @@ final class EpochFilter {
 
     /** Whose answer stands already, by whatever ring it was given. */
     private boolean isDuplicate(NodeId from, PeerRequest<?> request) {
-        return request instanceof PeerRequest.ForwardWrite write
+        return request instanceof WriteRequest.ForwardWrite write
                 && coordinator.remembers(from, write);
     }
 
@@ -92,7 +93,7 @@ final class EpochFilter {
 
     private void reject(NodeId from, PeerRequest<?> request, Reason reason) {
         shard.happened(Event.OTHER_EPOCH_REFUSED);
-        if (request instanceof PeerRequest.ForwardWrite write) {
+        if (request instanceof WriteRequest.ForwardWrite write) {
             coordinator.rejectForwarded(from, write, reason);
         } else {
             shard.reply(from, new PeerReply.Refused(request.id(), shard.epoch(), reason));

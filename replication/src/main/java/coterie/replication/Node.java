@@ -4,29 +4,11 @@ import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.ChangeFeeds;
-import coterie.replication.api.Failure;
-import coterie.replication.api.FeedOutcome;
-import coterie.replication.api.FeedRequest;
-import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
-import coterie.replication.api.ListOutcome;
-import coterie.replication.api.ListRequest;
-import coterie.replication.api.PutRequest;
-import coterie.replication.api.Quorum;
-import coterie.replication.api.RangeOutcome;
-import coterie.replication.api.RangeRequest;
-import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.RegisterOutcome;
-import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.ReportService;
-import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
-import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.api.StrongStatus;
-import coterie.replication.api.TransactionOutcome;
-import coterie.replication.api.TransactionRequest;
-import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.ClockStatus;
 import coterie.replication.cluster.ClusterChanges;
 import coterie.replication.cluster.ClusterView;
@@ -35,23 +17,7 @@ import coterie.replication.cluster.MetadataLog;
 import coterie.replication.cluster.MetadataLogView;
 import coterie.replication.cluster.ProposalResult;
 import coterie.replication.cluster.RingController;
-import coterie.replication.feed.FeedPoll;
-import coterie.replication.feed.KeyWatch;
-import coterie.replication.hint.HintAges;
-import coterie.replication.message.ConsensusMessage;
-import coterie.replication.message.Gossip;
-import coterie.replication.message.LeaseGrant;
-import coterie.replication.message.Message;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
-import coterie.replication.message.PositionReport;
-import coterie.replication.message.RingReport;
 import coterie.replication.message.TransferStatus;
-import coterie.replication.message.WitnessReply;
-import coterie.replication.message.WitnessRequest;
-import coterie.replication.repair.AntiEntropyStatus;
-import coterie.replication.repair.PeerRepairStatus;
-import coterie.replication.repair.ScrubStatus;
 import coterie.replication.rollback.RollbackGuard;
 import coterie.replication.rollback.RollbackInputs;
 import coterie.replication.shard.BackgroundBudget;
@@ -65,60 +31,48 @@ import coterie.replication.shard.Rings;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardParts;
 import coterie.replication.shard.Witnesses;
-import coterie.replication.strong.StrongShard;
-import coterie.replication.transaction.Transactions;
 import coterie.ring.Epoch;
-import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;
 import coterie.ring.Topology;
-import coterie.storage.ChangeFilter;
-import coterie.storage.ChangeScan;
-import coterie.storage.HintCount;
 import coterie.storage.ShardMap;
-import coterie.storage.Stamp;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Objects;
 import java.util.function.Consumer;
-import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
  * A complete database node, without its sockets, files and threads.
  *
- * <p>It routes each request and message to the shard that owns the key. The roles that exist once
- * per node (failure detection, the metadata log, ring changes and rollback detection) run on the
- * first shard. Methods may be called from any thread, unless they say otherwise.
+ * <p>It assembles the shards, and the routers that pass each request and message to the shard that
+ * owns the key. The roles that exist once per node (failure detection, the metadata log, ring
+ * changes and rollback detection) run on the first shard. Methods may be called from any thread,
+ * unless they say otherwise.
  *
  * <p>A node needs no clean-up after its process dies, so it has no stop method. To stop it, discard
  * it together with its environments.
  */
-public final class Node
-        implements NodePort,
-                KeyValueStore,
-                StrongKeys,
-                ChangeFeeds,
-                ClusterView,
-                ClusterChanges,
-                PeerListener {
+public final class Node implements NodePort, ClusterView, ClusterChanges {
 
     private final NodeId self;
     private final Partitioner partitioner;
     private final NodeSettings settings;
     private final List<RecordMemoryUsage> heldRecords;
     private final ShardMap shardMap;
-    private final List<Shard> shards;
+    private final Shards shards;
     private final Shard first;
-    private final AntiEntropyTimer rounds;
+    private final NodeRepair repair;
     private final ClusterClock clock;
-    private final HintAges hintAges = new HintAges();
     private final LocalDiskId disk;
     private final Reachability reachability;
     private final @Nullable MetadataLog metadataLog;
     private final @Nullable RingController duties;
     private final @Nullable RollbackGuard guard;
+    private final KeyValueStore ordinaryKeys;
+    private final StrongKeyRouter strongKeys;
+    private final ChangeFeeds feeds;
+    private final PeerListener peerListener;
     private volatile View view;
     private volatile Epoch adopted;
 
@@ -165,19 +119,18 @@ public final class Node
         this.heldRecords = RecordMemoryUsage.ofShards(parts.size(), settings.heldBytes());
         this.shardMap = new ShardMap(parts.size());
         this.clock = new ClusterClock(parts.getFirst().environment());
-        this.shards = new ArrayList<>(parts.size());
+        List<Shard> shardList = new ArrayList<>(parts.size());
         for (ShardParts part : parts) {
-            shards.add(shard(part, agreed, shards.size()));
+            shardList.add(shard(part, agreed, shardList.size()));
         }
-        this.first = shards.getFirst();
-        this.rounds =
-                new AntiEntropyTimer(
-                        first.context(), round -> toAll(shard -> shard.startRound(round)));
+        this.shards = new Shards(shardList, partitioner);
+        this.first = shards.first();
+        this.repair = new NodeRepair(shards);
         this.metadataLog = metadataLog;
-        this.disk = new LocalDiskId(shards);
+        this.disk = new LocalDiskId(shardList);
         this.reachability = new Reachability(this, first);
         Environment environment = first.context().environment();
-        ShardGroup own = new ShardGroup(this, shards, disk, metadataLog);
+        ShardGroup own = new ShardGroup(this, shardList, disk, metadataLog);
         this.duties =
                 metadataLog == null
                         ? null
@@ -186,6 +139,31 @@ public final class Node
                 memory == null
                         ? null
                         : new RollbackGuard(memory, environment, own, () -> topology().epoch());
+        CollectionGate gate = new CollectionGate(this, shards);
+        this.ordinaryKeys = new OrdinaryKeyRouter(this, shards, gate);
+        this.strongKeys = new StrongKeyRouter(this, shards, gate, disk);
+        this.feeds = new FeedRouter(shards, ordinaryKeys, strongKeys);
+        this.peerListener = new PeerMessageRouter(shards, reachability, metadataLog, duties, guard);
+    }
+
+    public KeyValueStore ordinaryKeys() {
+        return ordinaryKeys;
+    }
+
+    public StrongKeys strongKeys() {
+        return strongKeys;
+    }
+
+    public ChangeFeeds feeds() {
+        return feeds;
+    }
+
+    public PeerListener peerListener() {
+        return peerListener;
+    }
+
+    public NodeRepair repair() {
+        return repair;
     }
 
     private Shard shard(ShardParts part, ClusterMetadata agreed, int number) {
@@ -205,25 +183,15 @@ public final class Node
 
     /** Begins to watch the other members, and to repair. */
     public void start() {
-        toAll(Shard::start);
-        first.post(rounds::start);
+        shards.postToAll(Shard::start);
+        repair.start();
         first.post(reachability::start);
         if (metadataLog != null) {
             metadataLog.follow(this::adopt);
         }
-        tell(metadataLog, MetadataLog::start);
-        tell(duties, RingController::start);
-        tell(guard, RollbackGuard::start);
-    }
-
-    private void toAll(Consumer<Shard> task) {
-        shards.forEach(shard -> shard.post(() -> task.accept(shard)));
-    }
-
-    private <R> void tell(@Nullable R role, Consumer<R> task) {
-        if (role != null) {
-            first.post(() -> task.accept(role));
-        }
+        shards.postTo(metadataLog, MetadataLog::start);
+        shards.postTo(duties, RingController::start);
+        shards.postTo(guard, RollbackGuard::start);
     }
 
     @Override
@@ -231,7 +199,7 @@ public final class Node
         if (metadataLog == null) {
             first.post(() -> listener.accept(new ProposalResult.NotAgreed("nothing changes here")));
         } else {
-            tell(metadataLog, role -> role.propose(command, timeoutNanos, listener));
+            shards.postTo(metadataLog, role -> role.propose(command, timeoutNanos, listener));
         }
     }
 
@@ -243,76 +211,6 @@ public final class Node
     @Override
     public MetadataLogView metadataLog() {
         return metadataLog == null ? MetadataLogView.NOBODY : metadataLog.view();
-    }
-
-    @Override
-    public void get(GetRequest request, Consumer<ReadOutcome> listener) {
-        Shard shard = shardOf(request.key());
-        if (admits(request.key().bucket(), listener)) {
-            shard.post(() -> shard.coordinator().get(request, listener));
-        }
-    }
-
-    @Override
-    public void put(PutRequest request, Consumer<WriteOutcome> listener) {
-        Shard shard = shardOf(request.key());
-        if (admits(request.key().bucket(), listener)) {
-            shard.post(() -> shard.coordinator().put(request, listener));
-        }
-    }
-
-    @Override
-    public void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
-        Shard shard = shardOf(key);
-        if (!topology().hasMember(member)) {
-            shard.post(() -> listener.accept(new Failure.UnknownMember(member)));
-        } else if (admits(key.bucket(), listener)) {
-            shard.post(() -> shard.coordinator().held(key, member, timeoutNanos, listener));
-        }
-    }
-
-    @Override
-    public void list(ListRequest request, Consumer<ListOutcome> listener) {
-        Shard shard = shardOf(request);
-        if (admits(request.bucket(), listener)) {
-            shard.post(() -> shard.coordinator().list(request, listener));
-        }
-    }
-
-    @Override
-    public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
-        Shard shard = shardOf(request);
-        if (admitsCollections(listener)) {
-            shard.post(() -> shard.coordinator().range(request, listener));
-        }
-    }
-
-    @Override
-    public void rangeStrong(RangeRequest request, Consumer<RangeOutcome> listener) {
-        if (admitsCollections(listener)) {
-            toStrong(shardOf(request), keys -> keys.range(request, listener), listener);
-        }
-    }
-
-    private boolean admits(String bucket, Consumer<? super Failure> rejected) {
-        return !Key.hasCollections(bucket) || admitsCollections(rejected);
-    }
-
-    private boolean admitsCollections(Consumer<? super Failure> rejected) {
-        boolean isSupported = agreed().supports(ClusterVersion.V0_3);
-        if (!isSupported) {
-            first.post(() -> rejected.accept(Failure.NotReady.NO_COLLECTIONS));
-        }
-        return isSupported;
-    }
-
-    private Shard shardOf(RangeRequest request) {
-        Objects.checkIndex(request.partition().value(), partitioner.partitions());
-        return shardOf(request.partition());
-    }
-
-    private Shard shardOf(ListRequest request) {
-        return shards.get(Math.floorMod(request.bucket().hashCode(), shards.size()));
     }
 
     /**
@@ -332,198 +230,10 @@ public final class Node
     }
 
     @Override
-    public void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
-        if (admits(request.key().bucket(), listener)) {
-            toStrong(shardOf(request.key()), keys -> keys.request(request, listener), listener);
-        }
-    }
-
-    @Override
-    public void transact(TransactionRequest request, Consumer<TransactionOutcome> listener) {
-        if (request.parts().stream().allMatch(part -> admits(part.key().bucket(), listener))) {
-            toStrong(
-                    shardOf(Transactions.recordOf(request.id())),
-                    keys -> keys.transact(request, listener),
-                    listener);
-        }
-    }
-
-    @Override
-    public void snapshot(List<Key> named, long timeoutNanos, Consumer<SnapshotOutcome> listener) {
-        if (named.stream().allMatch(key -> admits(key.bucket(), listener))) {
-            toStrong(
-                    shardOf(named.getFirst()),
-                    keys -> keys.snapshot(named, timeoutNanos, listener),
-                    listener);
-        }
-    }
-
-    @Override
-    public void listStrong(ListRequest request, Consumer<ListOutcome> listener) {
-        if (admits(request.bucket(), listener)) {
-            toStrong(shardOf(request), keys -> keys.list(request, listener), listener);
-        }
-    }
-
-    @Override
-    public Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener) {
-        ChangeFilter filter = request.filter();
-        // The parts of a feed go to different shards.
-        int part = filter.firstPartition() / (filter.endPartition() - filter.firstPartition());
-        Shard shard = shards.get(Math.floorMod(filter.bucket().hashCode() + part, shards.size()));
-        FeedPoll poll =
-                new FeedPoll(
-                        shard.context(),
-                        request,
-                        (row, nanos, onEvent, onFailure) ->
-                                readEvent(
-                                        row,
-                                        filter.ofCells(),
-                                        nanos,
-                                        event -> shard.post(() -> onEvent.accept(event)),
-                                        failure -> shard.post(() -> onFailure.accept(failure))),
-                        listener);
-        if (filter.ofCells()) {
-            toStrong(shard, _ -> poll.start(), listener);
-        } else {
-            shard.post(poll::start);
-        }
-        return () -> shard.post(poll::cancel);
-    }
-
-    private void readEvent(
-            ChangeScan.Entry row,
-            boolean isStrong,
-            long timeoutNanos,
-            Consumer<FeedOutcome.Event> onEvent,
-            Consumer<Failure> onFailure) {
-        Key key = row.key();
-        Consumer<Object> listener =
-                outcome -> {
-                    switch (outcome) {
-                        case Failure failure -> onFailure.accept(failure);
-                        case ReadOutcome.Read read ->
-                                onEvent.accept(new FeedOutcome.Event(key, read, null));
-                        case StrongOutcome.Found found ->
-                                onEvent.accept(new FeedOutcome.Event(key, null, found));
-                        case StrongOutcome.Absent _ ->
-                                onEvent.accept(new FeedOutcome.Event(key, null, null));
-                        default -> throw new IllegalStateException("a read ended with " + outcome);
-                    }
-                };
-        if (isStrong) {
-            toStrong(
-                    shardOf(key),
-                    keys -> keys.readSettled(key, row.stamp(), timeoutNanos, listener::accept),
-                    listener);
-        } else {
-            get(
-                    new GetRequest(
-                            key,
-                            row.context(),
-                            null,
-                            ReplicaCount.Word.QUORUM,
-                            Quorum.Kind.SESSION,
-                            timeoutNanos),
-                    listener::accept);
-        }
-    }
-
-    @Override
-    public Runnable watch(
-            Key key, boolean isStrong, @Nullable Stamp known, long waitNanos, Runnable signal) {
-        Shard shard = shardOf(key);
-        KeyWatch watch = new KeyWatch(shard.context(), key, isStrong, known, waitNanos, signal);
-        shard.post(watch::start);
-        return () -> shard.post(watch::cancel);
-    }
-
-    /** A cluster's first request has the disks registered, and tries again meanwhile. */
-    private void toStrong(
-            Shard shard, Consumer<StrongShard> request, Consumer<? super Failure> rejected) {
-        Runnable task = () -> request.accept(shard.strong());
-        if (agreed().strong().areInUse()) {
-            shard.post(task);
-            return;
-        }
-        first.post(() -> {
-            if (disk.wantStrongKeys()) {
-                shard.post(task);
-            } else {
-                rejected.accept(
-                        new Failure.NotReady(
-                                "strong keys are available once every member runs a version that supports them"));
-            }
-        });
-    }
-
-    @Override
-    public StrongStatus strongStatus() {
-        return shards.stream()
-                .map(shard -> shard.strong().status())
-                .reduce(StrongStatus.NONE, StrongStatus::plus);
-    }
-
-    @Override
     public void step(StrongRequest request, Consumer<RegisterOutcome> listener) {
-        Shard shard = shardOf(request.key());
+        Shard shard = shards.of(request.key());
         shard.post(() -> shard.strong().step(request, listener));
     }
-
-    @Override
-    public void received(NodeId from, Message message) {
-        switch (message) {
-            case PeerRequest<?> request -> {
-                Shard shard = shardOf(request.partition(partitioner));
-                shard.post(() -> shard.take(from, request));
-            }
-            case Gossip gossip -> first.post(() -> reachability.received(from, gossip));
-            case ConsensusMessage consensus -> {
-                if (knowsItsAge() || !consensus.message().asksForVote()) {
-                    tell(metadataLog, role -> role.received(from, consensus.message()));
-                }
-            }
-            case RingReport report -> tell(duties, role -> role.received(from, report));
-            case LeaseGrant grant -> tell(duties, role -> role.received(from, grant));
-            case WitnessRequest request -> tell(guard, role -> role.received(from, request));
-            case PositionReport report -> tell(guard, role -> role.received(from, report));
-            case WitnessReply answer -> tell(guard, role -> role.received(from, answer));
-            case PeerReply reply -> {
-                int number = (int) reply.id() & ((1 << Message.SHARD_BITS) - 1);
-                if (number < shards.size()) {
-                    Shard shard = shards.get(number);
-                    shard.post(() -> shard.take(from, reply));
-                }
-            }
-        }
-    }
-
-    private Shard shardOf(Key key) {
-        return shardOf(partitioner.of(key));
-    }
-
-    private Shard shardOf(PartitionId partition) {
-        return shards.get(shardMap.shardOf(partition));
-    }
-
-    @Override
-    public void connected(NodeId peer) {
-        toAll(shard -> shard.connected(peer));
-        first.post(() -> reachability.connected(peer));
-        tell(guard, role -> role.connected(peer));
-        tell(metadataLog, role -> role.connected(peer));
-    }
-
-    @Override
-    public void disconnected(NodeId peer) {
-        toAll(shard -> shard.disconnected(peer));
-        first.post(() -> reachability.disconnected(peer));
-        tell(guard, role -> role.disconnected(peer));
-    }
-
-    /** Changes nothing by itself: the peer counts as disconnected besides. */
-    @Override
-    public void turnedAway(NodeId by, String detail) {}
 
     @Override
     public NodeId self() {
@@ -547,7 +257,7 @@ public final class Node
      */
     public void adopt(ClusterMetadata agreed) {
         view = View.of(agreed);
-        tell(guard, RollbackGuard::metadataChanged);
+        shards.postTo(guard, RollbackGuard::metadataChanged);
         adopt(agreed, 0);
     }
 
@@ -608,12 +318,12 @@ public final class Node
 
     /** All have come to the epoch: what this node is to hold can be fetched now. */
     void mayFetch(Epoch begun) {
-        toAll(shard -> shard.transfers().mayFetch(begun));
+        shards.postToAll(shard -> shard.transfers().mayFetch(begun));
     }
 
     @Override
     public void fetchRing(NodeId from) {
-        tell(metadataLog, role -> role.catchUp(from));
+        shards.postTo(metadataLog, role -> role.catchUp(from));
     }
 
     @Override
@@ -653,9 +363,9 @@ public final class Node
 
     /** A member has become unreachable, or is back and can be given its hints at once. */
     void reachChanged(NodeId member, boolean isBack) {
-        tell(duties, RingController::reachChanged);
+        shards.postTo(duties, RingController::reachChanged);
         if (isBack) {
-            toAll(shard -> shard.back(member));
+            shards.postToAll(shard -> shard.back(member));
         }
     }
 
@@ -689,57 +399,19 @@ public final class Node
 
     @Override
     public void trustDirectory() {
-        tell(guard, RollbackGuard::trust);
+        shards.postTo(guard, RollbackGuard::trust);
     }
 
     @Override
     public void tellOwnOldestHint() {
         first.post(() ->
-                heardOldestHint(self, first.context().environment().nanos(), oldestHintMillis()));
+                repair.heardOldestHint(
+                        self, first.context().environment().nanos(), repair.oldestHintMillis()));
     }
 
     /** What the members say about themselves. */
     public ReportService reports() {
         return first.reporting();
-    }
-
-    /**
-     * Begins a round of anti-entropy over every partition and peer, at once.
-     *
-     * @param listener hears the round's number, on the mailbox of a shard
-     */
-    public void startRound(IntConsumer listener) {
-        first.post(() -> listener.accept(rounds.beginOne()));
-    }
-
-    /** How far the last round of anti-entropy has come. */
-    public AntiEntropyStatus antiEntropy() {
-        return shards.stream()
-                .map(shard -> shard.antiEntropy().status())
-                .reduce(AntiEntropyStatus::plus)
-                .orElse(AntiEntropyStatus.NONE);
-    }
-
-    /**
-     * What is known of the comparisons of each partition with each peer.
-     *
-     * @param listener hears of them, by shard, partition and peer, on the mailbox of a shard
-     */
-    public void exchanges(Consumer<List<PeerRepairStatus>> listener) {
-        gather(0, new ArrayList<>(), listener);
-    }
-
-    private void gather(
-            int shard, List<PeerRepairStatus> found, Consumer<List<PeerRepairStatus>> listener) {
-        shards.get(shard)
-                .post(() -> {
-                    found.addAll(shards.get(shard).antiEntropy().exchanges());
-                    if (shard + 1 == shards.size()) {
-                        listener.accept(List.copyOf(found));
-                    } else {
-                        gather(shard + 1, found, listener);
-                    }
-                });
     }
 
     /** What all shards together may spend now on work that nobody waits for. */
@@ -754,28 +426,5 @@ public final class Node
 
     public NodeSettings settings() {
         return settings;
-    }
-
-    /** What the search for damaged records has done. */
-    public ScrubStatus scrub() {
-        return shards.stream()
-                .map(shard -> shard.scrub().status())
-                .reduce(ScrubStatus::plus)
-                .orElse(ScrubStatus.NONE);
-    }
-
-    /** A member has said how old its oldest hint is; on the first shard's mailbox. */
-    void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
-        toAll(shard -> shard.tombstones().heardOldestHint(member, askedAtNanos, ageMillis));
-    }
-
-    /** The age of this node's oldest hint, see {@link HintAges}; on the first shard's mailbox. */
-    long oldestHintMillis() {
-        Environment environment = first.context().environment();
-        List<HintCount> hints =
-                shards.stream()
-                        .flatMap(shard -> shard.context().engine().hintCounts().stream())
-                        .toList();
-        return hintAges.oldestMillis(environment.nanos(), environment.wallMillis(), hints);
     }
 }

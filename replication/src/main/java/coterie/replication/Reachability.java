@@ -97,7 +97,7 @@ final class Reachability implements GossipPort, GossipListener {
 
     @Override
     public void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
-        node.heardOldestHint(member, askedAtNanos, ageMillis);
+        node.repair().heardOldestHint(member, askedAtNanos, ageMillis);
     }
 
     @Override
@@ -140,7 +140,7 @@ final class Reachability implements GossipPort, GossipListener {
     /** Over all shards: a tombstone waits for the oldest hint that anybody may still bring. */
     @Override
     public long oldestHintMillis() {
-        return node.oldestHintMillis();
+        return node.repair().oldestHintMillis();
     }
 
     @Override

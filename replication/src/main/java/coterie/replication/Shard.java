@@ -5,6 +5,7 @@ import coterie.replication.feed.FeedIndexer;
 import coterie.replication.feed.FeedReplica;
 import coterie.replication.hint.DroppedHintRepair;
 import coterie.replication.hint.HintDelivery;
+import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
 import coterie.replication.message.PeerRequest.ReadRange;
@@ -12,6 +13,7 @@ import coterie.replication.message.PeerRequest.ReportRequest;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairRequest;
 import coterie.replication.message.TransferStatus;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.repair.AntiEntropy;
 import coterie.replication.repair.RepairContext;
 import coterie.replication.repair.RepairResponder;
@@ -130,17 +132,17 @@ public final class Shard {
     public void serve(NodeId from, PeerRequest<?> request) {
         switch (request) {
             case PeerRequest.Read read -> replica.read(from, read);
-            case PeerRequest.Replicate replicate -> replica.replicate(from, replicate);
-            case PeerRequest.ReplicateDelta delta -> replica.replicate(from, delta);
-            case PeerRequest.Deliver deliver -> replica.deliver(from, deliver);
-            case PeerRequest.ForwardWrite write -> coordinator.forwarded(from, write);
+            case WriteRequest.Replicate replicate -> replica.replicate(from, replicate);
+            case WriteRequest.ReplicateDelta delta -> replica.replicate(from, delta);
+            case WriteRequest.Deliver deliver -> replica.deliver(from, deliver);
+            case WriteRequest.ForwardWrite write -> coordinator.forwarded(from, write);
             case PeerRequest.ListKeys list -> replica.list(from, list);
             case ReadRange range when range.fetch().isStrong() -> strong.serve(from, range);
             case ReadRange range -> replica.range(from, range);
             case PeerRequest.Probe probe ->
                     context.reply(from, new PeerReply.Present(probe.id(), context.epoch()));
             case ReportRequest report -> reporting.serve(from, report);
-            case PeerRequest.OfFeed<?> feed -> feeds.serve(from, feed);
+            case FeedPeerRequest<?> feed -> feeds.serve(from, feed);
             case RegisterRequest<?> register -> strong.serve(from, register);
             case RepairRequest<?> repair -> partner.serve(from, repair);
         }

@@ -104,7 +104,7 @@ final class RemovalWatcher implements PeerListener {
 
     @Override
     public void turnedAway(NodeId by, String detail) {
-        node.turnedAway(by, detail);
+        node.peerListener().turnedAway(by, detail);
         loop.mailbox()
                 .post(() -> {
                     if (!isTurnedAway) {
@@ -146,7 +146,7 @@ final class RemovalWatcher implements PeerListener {
      */
     @Override
     public void ahead(NodeId stranger, Epoch epoch) {
-        node.ahead(stranger, epoch);
+        node.peerListener().ahead(stranger, epoch);
         if (bootstraps) {
             long timeout = transport.peers().isEmpty() ? 0 : INITIAL_MEMBERS_TIMEOUT.toNanos();
             loop.mailbox()
@@ -181,16 +181,16 @@ final class RemovalWatcher implements PeerListener {
 
     @Override
     public void received(NodeId from, Message message) {
-        node.received(from, message);
+        node.peerListener().received(from, message);
     }
 
     @Override
     public void connected(NodeId peer) {
-        node.connected(peer);
+        node.peerListener().connected(peer);
     }
 
     @Override
     public void disconnected(NodeId peer) {
-        node.disconnected(peer);
+        node.peerListener().disconnected(peer);
     }
 }

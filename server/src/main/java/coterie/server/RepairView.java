@@ -67,12 +67,12 @@ final class RepairView implements RepairStatus {
 
     @Override
     public AntiEntropyStatus antiEntropy() {
-        return node.antiEntropy();
+        return node.repair().antiEntropy();
     }
 
     @Override
     public void startRound(IntConsumer listener) {
-        node.startRound(listener);
+        node.repair().startRound(listener);
     }
 
     @Override
@@ -82,7 +82,7 @@ final class RepairView implements RepairStatus {
 
     @Override
     public void comparisons(Consumer<Comparisons> listener) {
-        node.exchanges(exchanges -> withTrees(exchanges, listener));
+        node.repair().exchanges(exchanges -> withTrees(exchanges, listener));
     }
 
     private void withTrees(List<PeerRepairStatus> exchanges, Consumer<Comparisons> listener) {

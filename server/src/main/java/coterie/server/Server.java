@@ -151,11 +151,11 @@ public final class Server {
                         node,
                         stores.engines(),
                         transport.shards().stream().<Mailbox>map(ShardLoop::mailbox).toList());
-        WriteSampler sampler = new WriteSampler(node, node, System::nanoTime);
+        WriteSampler sampler = new WriteSampler(node.ordinaryKeys(), node, System::nanoTime);
         return new HttpApi.Parts(
                 sampler,
-                node,
-                node,
+                node.strongKeys(),
+                node.feeds(),
                 node,
                 node,
                 clusterId,
@@ -327,12 +327,12 @@ public final class Server {
 
     /** What clients may ask of it, for those in the same process; none of it passes the gate. */
     public KeyValueStore store() {
-        return node;
+        return node.ordinaryKeys();
     }
 
     /** The same for strong keys. */
     public StrongKeys strongKeys() {
-        return node;
+        return node.strongKeys();
     }
 
     /** Whether it takes requests for values. */

@@ -144,7 +144,7 @@ public final class ScriptedCluster {
                     () -> {
                         RunningNode there = actors.get(to);
                         if (there != null && onArrival.test(to, message)) {
-                            there.node.received(self, message);
+                            there.node.peerListener().received(self, message);
                         }
                     });
         }
@@ -162,7 +162,7 @@ public final class ScriptedCluster {
     /** Starts a node on the disk that it has, or on an empty one. */
     public void start(String name) {
         RunningNode actor = new RunningNode(id(name));
-        actors.values().forEach(other -> other.node.connected(id(name)));
+        actors.values().forEach(other -> other.node.peerListener().connected(id(name)));
         actors.put(id(name), actor);
         actor.node.start();
     }
@@ -203,7 +203,7 @@ public final class ScriptedCluster {
         gone.environment.crash();
         gone.shard.crash();
         actors.remove(id(name));
-        actors.values().forEach(other -> other.node.disconnected(id(name)));
+        actors.values().forEach(other -> other.node.peerListener().disconnected(id(name)));
     }
 
     /** Puts an empty disk in the place of that of a node that does not run. */
@@ -228,10 +228,10 @@ public final class ScriptedCluster {
     /** From now on nobody hears the node, and it hears nobody. */
     public void silence(String name) {
         silent.add(id(name));
-        actors.values().forEach(other -> other.node.disconnected(id(name)));
+        actors.values().forEach(other -> other.node.peerListener().disconnected(id(name)));
         actors.keySet().stream()
                 .filter(other -> !other.equals(id(name)))
-                .forEach(actor(name).node::disconnected);
+                .forEach(actor(name).node.peerListener()::disconnected);
     }
 
     public void delayMessages(long millis) {
@@ -240,8 +240,8 @@ public final class ScriptedCluster {
 
     public void endSilence(String name) {
         silent.remove(id(name));
-        actors.values().forEach(other -> other.node.connected(id(name)));
-        actors.keySet().forEach(actor(name).node::connected);
+        actors.values().forEach(other -> other.node.peerListener().connected(id(name)));
+        actors.keySet().forEach(actor(name).node.peerListener()::connected);
     }
 
     /** From now on a message that arrives is heard only where this is true. */

@@ -9,6 +9,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Membership;
@@ -49,7 +50,7 @@ class EpochFilterTest {
 
     private void hear(long id, long epoch) {
         PeerRequest<?> request =
-                new PeerRequest.Replicate(
+                new WriteRequest.Replicate(
                         id,
                         new Epoch(epoch),
                         KEY,
@@ -116,7 +117,7 @@ class EpochFilterTest {
     }
 
     private static PeerRequest<?> write(long id, long epoch) {
-        return new PeerRequest.ForwardWrite(
+        return new WriteRequest.ForwardWrite(
                 id,
                 new Epoch(epoch),
                 KEY,

@@ -111,7 +111,7 @@ class NewAcceptorTest {
         Node node = node();
         node.start();
         time.pass(100);
-        node.received(new NodeId("n2"), new WitnessReply(Epoch.FIRST, 5, 1, 0, 0));
+        node.peerListener().received(new NodeId("n2"), new WitnessReply(Epoch.FIRST, 5, 1, 0, 0));
         time.pass(1_000);
         assertThat(told).isEmpty();
 

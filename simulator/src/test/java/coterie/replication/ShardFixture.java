@@ -332,7 +332,7 @@ public final class ShardFixture {
         switch (message) {
             case PeerRequest<?> request -> actors(to).shard().serve(from, request);
             case PeerReply reply -> actors(to).shard().take(from, reply);
-            default -> actors(to).node().received(from, message);
+            default -> actors(to).node().peerListener().received(from, message);
         }
     }
 }

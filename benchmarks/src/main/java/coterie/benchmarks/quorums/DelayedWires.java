@@ -3,6 +3,7 @@ package coterie.benchmarks.quorums;
 import coterie.replication.message.Message;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.PeerListener;
 import coterie.ring.NodeId;
@@ -71,9 +72,9 @@ final class DelayedWires implements TransportInterceptor {
     /** The link's delay for such a message, or null where it is no part of a read or a write. */
     private @Nullable DelayDistribution of(Message message) {
         return switch (message) {
-            case PeerRequest.Replicate _,
-                    PeerRequest.ReplicateDelta _,
-                    PeerRequest.ForwardWrite _ ->
+            case WriteRequest.Replicate _,
+                    WriteRequest.ReplicateDelta _,
+                    WriteRequest.ForwardWrite _ ->
                     writes;
             case PeerRequest.Read _,
                     PeerReply.ReadReply _,

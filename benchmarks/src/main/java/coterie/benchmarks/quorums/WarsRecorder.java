@@ -3,6 +3,7 @@ package coterie.benchmarks.quorums;
 import coterie.replication.message.Message;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.PeerListener;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -57,7 +58,7 @@ final class WarsRecorder implements LinkObserver {
     public void sent(NodeId from, NodeId to, Message message) {
         long now = System.nanoTime();
         switch (message) {
-            case PeerRequest.Replicate write -> {
+            case WriteRequest.Replicate write -> {
                 firstSent.putIfAbsent(write.key(), now);
                 begin(new Asked(from, write.id()), w, a, now);
             }

@@ -6,6 +6,7 @@ import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.simulator.Frames;
 import coterie.simulator.Network;
 import coterie.simulator.VirtualTime;
@@ -56,8 +57,8 @@ final class CountingTransport {
             case RepairRequest.LeafVersions _, RepairReply.Versions _ -> RepairTraffic.VERSIONS;
             case PeerRequest.Read _,
                     PeerReply.ReadReply _,
-                    PeerRequest.Replicate _,
-                    PeerRequest.ReplicateDelta _,
+                    WriteRequest.Replicate _,
+                    WriteRequest.ReplicateDelta _,
                     PeerReply.Stored _ ->
                     RepairTraffic.OBJECTS;
             default -> throw new IllegalStateException("no part of an exchange: " + message);

@@ -45,7 +45,7 @@ final class InMemoryNode {
                         random.split(),
                         (to, message) -> {
                             if (to.equals(id)) {
-                                time.later(0, () -> node().received(id, message));
+                                time.later(0, () -> node().peerListener().received(id, message));
                             } else {
                                 send.accept(to, message);
                             }

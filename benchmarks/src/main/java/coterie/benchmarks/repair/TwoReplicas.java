@@ -61,13 +61,15 @@ final class TwoReplicas {
                                         (to, message) -> send(id, to, message)))
                         .toList();
         replicas.forEach(replica -> replica.node().start());
-        replicas.getFirst().node().connected(IDS.getLast());
-        replicas.getLast().node().connected(IDS.getFirst());
+        replicas.getFirst().node().peerListener().connected(IDS.getLast());
+        replicas.getLast().node().peerListener().connected(IDS.getFirst());
         runUntil(() -> replicas.stream().allMatch(replica -> replica.node().isVerified()));
     }
 
     private void send(NodeId from, NodeId to, Message message) {
-        wire.carry(message, heard -> replicas.get(IDS.indexOf(to)).node().received(from, heard));
+        wire.carry(
+                message,
+                heard -> replicas.get(IDS.indexOf(to)).node().peerListener().received(from, heard));
     }
 
     /** Gives both the same first version of keys, up to so many. */
@@ -121,7 +123,7 @@ final class TwoReplicas {
         long objectBytes = differ(differing);
         wire.reset();
         int[] round = {0};
-        replicas.getFirst().node().startRound(number -> round[0] = number);
+        replicas.getFirst().node().repair().startRound(number -> round[0] = number);
         runUntil(() -> isOver(round[0]));
         lastRound = round[0];
         AntiEntropyStatus status = status();
@@ -143,7 +145,7 @@ final class TwoReplicas {
     }
 
     private AntiEntropyStatus status() {
-        return replicas.getFirst().node().antiEntropy();
+        return replicas.getFirst().node().repair().antiEntropy();
     }
 
     private void runUntil(BooleanSupplier condition) {

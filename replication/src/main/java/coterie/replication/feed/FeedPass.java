@@ -5,6 +5,7 @@ import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedCursor.ShardId;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.FeedRequest;
+import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
 import coterie.replication.shard.Environment;
@@ -156,7 +157,7 @@ final class FeedPass extends Operation<FeedOutcome> {
             ChangeScan scan = new ChangeScan(request.filter(), cursor.feedId(), after, rows);
             send(
                     source,
-                    id -> new PeerRequest.Changes(id, epoch, source.index(), scan),
+                    id -> new FeedPeerRequest.Changes(id, epoch, source.index(), scan),
                     reply -> {
                         if (Objects.equals(count, reply.shards())) {
                             gathered(source, reply);
@@ -203,7 +204,7 @@ final class FeedPass extends Operation<FeedOutcome> {
                                 keys.subList(0, Math.min(keys.size(), StampScan.MAX_KEYS)));
                 send(
                         source,
-                        id -> new PeerRequest.Stamps(id, epoch, source.index(), scan),
+                        id -> new FeedPeerRequest.Stamps(id, epoch, source.index(), scan),
                         reply -> {
                             for (int i = 0; i < Math.min(keys.size(), reply.stamps().size()); i++) {
                                 passed.add(new KeyState(keys.get(i), reply.stamps().get(i)));

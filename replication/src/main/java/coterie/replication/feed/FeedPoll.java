@@ -5,7 +5,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.FeedRequest;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
@@ -114,8 +114,8 @@ public final class FeedPoll extends Operation<FeedOutcome> {
                     call(
                             source.member(),
                             id ->
-                                    new PeerRequest.AwaitChanges(
-                                            new PeerRequest.Changes(
+                                    new FeedPeerRequest.AwaitChanges(
+                                            new FeedPeerRequest.Changes(
                                                     id, shard().epoch(), source.index(), scan),
                                             millis),
                             _ -> {

@@ -1,5 +1,6 @@
 package coterie.replication.feed;
 
+import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
 import coterie.replication.replica.Completeness;
@@ -43,12 +44,12 @@ public final class FeedReplica {
         this.waiters = new Waiters(shard, this::changed);
     }
 
-    public void serve(NodeId from, PeerRequest.OfFeed<?> request) {
+    public void serve(NodeId from, FeedPeerRequest<?> request) {
         switch (request) {
-            case PeerRequest.Changes changes -> page(from, changes);
-            case PeerRequest.AwaitChanges await -> await(from, await);
-            case PeerRequest.Watch watch -> watch(from, watch);
-            case PeerRequest.Stamps asked ->
+            case FeedPeerRequest.Changes changes -> page(from, changes);
+            case FeedPeerRequest.AwaitChanges await -> await(from, await);
+            case FeedPeerRequest.Watch watch -> watch(from, watch);
+            case FeedPeerRequest.Stamps asked ->
                     shard.engine()
                             .scan(
                                     asked.scan(),
@@ -68,7 +69,7 @@ public final class FeedReplica {
         return new PeerReply.Refused(request.id(), shard.epoch(), PeerReply.Reason.OVERLOADED);
     }
 
-    private void page(NodeId from, PeerRequest.Changes request) {
+    private void page(NodeId from, FeedPeerRequest.Changes request) {
         // Checked before the scan, which would miss what a repair brings after it.
         boolean wasComplete =
                 request.epoch().equals(shard.epoch()) && isComplete(request.scan().filter());
@@ -107,7 +108,7 @@ public final class FeedReplica {
         return true;
     }
 
-    private void await(NodeId from, PeerRequest.AwaitChanges request) {
+    private void await(NodeId from, FeedPeerRequest.AwaitChanges request) {
         ChangeScan scan = request.changes().scan();
         Waiters.Waiter waiter =
                 waiters.add(
@@ -130,7 +131,7 @@ public final class FeedReplica {
                         });
     }
 
-    private void watch(NodeId from, PeerRequest.Watch request) {
+    private void watch(NodeId from, FeedPeerRequest.Watch request) {
         Waiters.RequestId id = new Waiters.RequestId(from, request.id());
         if (request.waitMillis() == 0) {
             waiters.cancel(id);

@@ -1,6 +1,6 @@
 package coterie.replication.feed;
 
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
@@ -59,8 +59,8 @@ public final class KeyWatch extends Operation<Void> {
         }
     }
 
-    private PeerRequest.Watch request(long id, @Nullable Stamp known, int waitMillis) {
-        return new PeerRequest.Watch(id, shard().epoch(), key, isStrong, known, waitMillis);
+    private FeedPeerRequest.Watch request(long id, @Nullable Stamp known, int waitMillis) {
+        return new FeedPeerRequest.Watch(id, shard().epoch(), key, isStrong, known, waitMillis);
     }
 
     @Override

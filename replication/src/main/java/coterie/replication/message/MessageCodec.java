@@ -82,15 +82,15 @@ public final class MessageCodec {
             throws MalformedException {
         return switch (kind) {
             case PeerRequest.Read.KIND -> PeerRequest.Read.decode(id, epoch, in);
-            case PeerRequest.Replicate.KIND -> PeerRequest.Replicate.decode(id, epoch, in);
-            case PeerRequest.ReplicateDelta.KIND ->
-                    PeerRequest.ReplicateDelta.decode(id, epoch, in);
-            case PeerRequest.ForwardWrite.KIND -> PeerRequest.ForwardWrite.decode(id, epoch, in);
+            case WriteRequest.Replicate.KIND -> WriteRequest.Replicate.decode(id, epoch, in);
+            case WriteRequest.ReplicateDelta.KIND ->
+                    WriteRequest.ReplicateDelta.decode(id, epoch, in);
+            case WriteRequest.ForwardWrite.KIND -> WriteRequest.ForwardWrite.decode(id, epoch, in);
             case PeerRequest.ListKeys.KIND -> PeerRequest.ListKeys.decode(id, epoch, in);
             case PeerRequest.ReadRange.KIND ->
                     new PeerRequest.ReadRange(id, epoch, RangeFetch.decode(in));
             case PeerReply.RangePage.KIND -> PeerReply.RangePage.decode(id, epoch, in);
-            case PeerRequest.Deliver.KIND -> PeerRequest.Deliver.decode(id, epoch, in);
+            case WriteRequest.Deliver.KIND -> WriteRequest.Deliver.decode(id, epoch, in);
             case PeerRequest.Probe.KIND -> PeerRequest.Probe.decode(id, epoch, in);
             case PeerRequest.ReportRequest.KIND -> PeerRequest.ReportRequest.decode(id, epoch, in);
             case PeerReply.Reported.KIND -> new PeerReply.Reported(id, epoch, in.text());
@@ -168,12 +168,12 @@ public final class MessageCodec {
     private static @Nullable Message ofFeed(int kind, long id, Epoch epoch, Input in)
             throws MalformedException {
         return switch (kind) {
-            case PeerRequest.Changes.KIND -> PeerRequest.Changes.decode(id, epoch, in);
-            case PeerRequest.AwaitChanges.KIND ->
-                    new PeerRequest.AwaitChanges(
-                            PeerRequest.Changes.decode(id, epoch, in), MessageFields.count(in));
-            case PeerRequest.Stamps.KIND -> PeerRequest.Stamps.decode(id, epoch, in);
-            case PeerRequest.Watch.KIND -> PeerRequest.Watch.decode(id, epoch, in);
+            case FeedPeerRequest.Changes.KIND -> FeedPeerRequest.Changes.decode(id, epoch, in);
+            case FeedPeerRequest.AwaitChanges.KIND ->
+                    new FeedPeerRequest.AwaitChanges(
+                            FeedPeerRequest.Changes.decode(id, epoch, in), MessageFields.count(in));
+            case FeedPeerRequest.Stamps.KIND -> FeedPeerRequest.Stamps.decode(id, epoch, in);
+            case FeedPeerRequest.Watch.KIND -> FeedPeerRequest.Watch.decode(id, epoch, in);
             case PeerReply.ChangePage.KIND -> PeerReply.ChangePage.decode(id, epoch, in);
             case PeerReply.Stamped.KIND -> PeerReply.Stamped.decode(id, epoch, in);
             default -> null;

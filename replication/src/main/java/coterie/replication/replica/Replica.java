@@ -10,6 +10,7 @@ import coterie.replication.message.PeerRequest;
 import coterie.replication.message.PeerRequest.ReadRange;
 import coterie.replication.message.RangeFetch;
 import coterie.replication.message.RangeRow;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Epoch;
@@ -91,7 +92,7 @@ public final class Replica {
                 : reply;
     }
 
-    public void replicate(NodeId from, PeerRequest.Replicate request) {
+    public void replicate(NodeId from, WriteRequest.Replicate request) {
         NodeId primary = request.hintFor();
         NodeId holder = primary == null ? shard.self() : primary;
         Reason rejection = rejection(request.epoch(), request.key(), holder);
@@ -111,7 +112,7 @@ public final class Replica {
         }
     }
 
-    public void replicate(NodeId from, PeerRequest.ReplicateDelta request) {
+    public void replicate(NodeId from, WriteRequest.ReplicateDelta request) {
         Reason rejection = rejection(request.epoch(), request.key(), shard.self());
         if (rejection != null) {
             reject(from, request, rejection);
@@ -148,7 +149,7 @@ public final class Replica {
                 : new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
     }
 
-    public void deliver(NodeId from, PeerRequest.Deliver request) {
+    public void deliver(NodeId from, WriteRequest.Deliver request) {
         Reason rejection = rejection(request.epoch(), request.key(), shard.self());
         PartitionId partition = shard.rings().partitionOf(request.key());
         if (rejection == null
@@ -195,7 +196,7 @@ public final class Replica {
     }
 
     /** The receiver sets the pace of what it is brought. */
-    private PeerReply delivered(PeerRequest.Deliver request, UpdateOutcome outcome) {
+    private PeerReply delivered(WriteRequest.Deliver request, UpdateOutcome outcome) {
         if (!(outcome instanceof UpdateOutcome.Durable)) {
             return new PeerReply.Refused(request.id(), shard.epoch(), Reason.of(outcome));
         }

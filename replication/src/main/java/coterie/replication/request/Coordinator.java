@@ -18,6 +18,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.hint.HintWriter;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.replica.PrunedContextEntries;
 import coterie.replication.replica.Replica;
 import coterie.replication.shard.Call;
@@ -329,7 +330,7 @@ public final class Coordinator {
     }
 
     /** Coordinates a write that another node has forwarded. */
-    public void forwarded(NodeId from, PeerRequest.ForwardWrite request) {
+    public void forwarded(NodeId from, WriteRequest.ForwardWrite request) {
         answerOnce(
                 from,
                 request,
@@ -352,7 +353,7 @@ public final class Coordinator {
 
     /** Does not coordinate it, and will not do so where a duplicate comes. */
     public void rejectForwarded(
-            NodeId from, PeerRequest.ForwardWrite request, PeerReply.Reason reason) {
+            NodeId from, WriteRequest.ForwardWrite request, PeerReply.Reason reason) {
         answerOnce(
                 from,
                 request,
@@ -362,17 +363,17 @@ public final class Coordinator {
     }
 
     /** Whether the write was forwarded here before. */
-    public boolean remembers(NodeId from, PeerRequest.ForwardWrite request) {
+    public boolean remembers(NodeId from, WriteRequest.ForwardWrite request) {
         return forwarded.remembers(from, request.id());
     }
 
     private void answerOnce(
-            NodeId from, PeerRequest.ForwardWrite request, Consumer<Consumer<PeerReply>> write) {
+            NodeId from, WriteRequest.ForwardWrite request, Consumer<Consumer<PeerReply>> write) {
         forwarded.once(from, request.id(), write, reply -> shard.reply(from, reply));
     }
 
     private void coordinate(
-            NodeId from, PeerRequest.ForwardWrite request, Consumer<WriteOutcome> listener) {
+            NodeId from, WriteRequest.ForwardWrite request, Consumer<WriteOutcome> listener) {
         if (hasLease(request.terms(), listener) && shard.inFlight().admit(listener)) {
             PutRequest put =
                     new PutRequest(

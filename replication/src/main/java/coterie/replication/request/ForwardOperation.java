@@ -6,7 +6,7 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.Latencies;
 import coterie.replication.shard.Operation;
@@ -144,8 +144,8 @@ final class ForwardOperation extends Operation<WriteOutcome>
         return mayStandIn;
     }
 
-    private PeerRequest.ForwardWrite forwarded(long id) {
-        return new PeerRequest.ForwardWrite(
+    private WriteRequest.ForwardWrite forwarded(long id) {
+        return new WriteRequest.ForwardWrite(
                 id,
                 shard().epoch(),
                 request.key(),

@@ -1,7 +1,7 @@
 package coterie.replication.shard;
 
 import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Change;
@@ -97,7 +97,7 @@ public abstract class DeliveryOperation<T> extends Operation<T> {
             call(
                     to,
                     id ->
-                            new PeerRequest.Deliver(
+                            new WriteRequest.Deliver(
                                     id, shard().epoch(), key, record, remainingMillis()),
                     delivered,
                     _ -> told.accept(false));

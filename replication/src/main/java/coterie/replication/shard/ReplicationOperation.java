@@ -3,7 +3,7 @@ package coterie.replication.shard;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
@@ -68,7 +68,7 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         call(
                 to.node(),
                 id ->
-                        new PeerRequest.ReplicateDelta(
+                        new WriteRequest.ReplicateDelta(
                                 id,
                                 shard().epoch(),
                                 key,
@@ -97,8 +97,8 @@ public abstract class ReplicationOperation<T> extends Operation<T>
         }
     }
 
-    private PeerRequest.Replicate replicateRequest(long id, Target to, SharedRecord record) {
-        return new PeerRequest.Replicate(
+    private WriteRequest.Replicate replicateRequest(long id, Target to, SharedRecord record) {
+        return new WriteRequest.Replicate(
                 id, shard().epoch(), key, record, to.standsInFor(), remainingMillis());
     }
 

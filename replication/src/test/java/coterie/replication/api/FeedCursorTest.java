@@ -5,10 +5,10 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
+import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.message.Message;
 import coterie.replication.message.MessageCodec;
 import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;
@@ -103,19 +103,19 @@ class FeedCursorTest {
     @Test
     void messagesKeepTheirBytesAndCorruptOnesAreReadOrRejected() throws MalformedException {
         Stamp stamp = new Stamp(1, -2, 3);
-        PeerRequest.Changes changes =
-                new PeerRequest.Changes(
+        FeedPeerRequest.Changes changes =
+                new FeedPeerRequest.Changes(
                         1, Epoch.FIRST, 255, new ChangeScan(FILTER, 5, POSITION, 9));
         List<byte[]> all =
                 Stream.<Message>of(
                                 changes,
-                                new PeerRequest.AwaitChanges(changes, 50),
-                                new PeerRequest.Stamps(
+                                new FeedPeerRequest.AwaitChanges(changes, 50),
+                                new FeedPeerRequest.Stamps(
                                         1,
                                         Epoch.FIRST,
                                         3,
                                         new StampScan(true, POSITION, List.of(KEY))),
-                                new PeerRequest.Watch(1, Epoch.FIRST, KEY, true, stamp, 50),
+                                new FeedPeerRequest.Watch(1, Epoch.FIRST, KEY, true, stamp, 50),
                                 new PeerReply.Stamped(1, Epoch.FIRST, List.of(stamp)),
                                 new PeerReply.ChangePage(
                                         1,

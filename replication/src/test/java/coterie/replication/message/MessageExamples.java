@@ -150,7 +150,7 @@ final class MessageExamples {
                                     id, epoch, PartitionId.of(random.nextInt(4_096)))
                             : new PeerRequest.ReportRequest(id, epoch, "load");
             case 4 ->
-                    new PeerRequest.Deliver(
+                    new WriteRequest.Deliver(
                             id,
                             epoch,
                             key,
@@ -170,7 +170,7 @@ final class MessageExamples {
                                 : new VersionDigest(random.nextLong(), random.nextLong()));
             }
             case 1 ->
-                    new PeerRequest.Replicate(
+                    new WriteRequest.Replicate(
                             id,
                             epoch,
                             key,
@@ -178,10 +178,10 @@ final class MessageExamples {
                             random.nextBoolean() ? NODES.from(random) : null,
                             timeoutMillis);
             case 9 ->
-                    new PeerRequest.ReplicateDelta(
+                    new WriteRequest.ReplicateDelta(
                             id, epoch, key, delta(siblings(random), random), copies, timeoutMillis);
             case 2 ->
-                    new PeerRequest.ForwardWrite(
+                    new WriteRequest.ForwardWrite(
                             id,
                             epoch,
                             key,

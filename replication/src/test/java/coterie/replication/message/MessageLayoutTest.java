@@ -91,14 +91,15 @@ class MessageLayoutTest {
                 new PeerRequest.Read(ID, EPOCH, KEY, 1, 1, true),
                 "01" + HEAD + KEY_BYTES + "01" + "01" + "01");
         assertLayout(
-                new PeerRequest.Replicate(
+                new WriteRequest.Replicate(
                         ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), null, 2_000),
                 "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "00" + SIBLINGS_BYTES);
         assertLayout(
-                new PeerRequest.Replicate(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), N2, 2_000),
+                new WriteRequest.Replicate(
+                        ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), N2, 2_000),
                 "02" + HEAD + KEY_BYTES + "03" + "000007d0" + "01" + "026e32" + SIBLINGS_BYTES);
         assertLayout(
-                new PeerRequest.ReplicateDelta(
+                new WriteRequest.ReplicateDelta(
                         ID,
                         EPOCH,
                         KEY,
@@ -111,7 +112,7 @@ class MessageLayoutTest {
     @Test
     void layOutForwardedAndFurtherRequests() {
         assertLayout(
-                new PeerRequest.ForwardWrite(
+                new WriteRequest.ForwardWrite(
                         ID,
                         EPOCH,
                         KEY,
@@ -121,7 +122,7 @@ class MessageLayoutTest {
                         2_000),
                 "03" + HEAD + KEY_BYTES + "03" + "03" + "02" + "000007d0" + CONTEXT_BYTES + "00");
         assertLayout(
-                new PeerRequest.ForwardWrite(
+                new WriteRequest.ForwardWrite(
                         ID,
                         EPOCH,
                         KEY,
@@ -131,7 +132,7 @@ class MessageLayoutTest {
                         2_000),
                 "03" + HEAD + KEY_BYTES + "00" + "03" + "81" + "000007d0" + "00");
         assertLayout(
-                new PeerRequest.ForwardWrite(
+                new WriteRequest.ForwardWrite(
                         ID,
                         EPOCH,
                         KEY,
@@ -152,7 +153,7 @@ class MessageLayoutTest {
                         + "01"
                         + "09");
         assertLayout(
-                new PeerRequest.ForwardWrite(
+                new WriteRequest.ForwardWrite(
                         ID,
                         EPOCH,
                         KEY,
@@ -164,7 +165,7 @@ class MessageLayoutTest {
                         false),
                 "03" + HEAD + KEY_BYTES + "04" + "03" + "02" + "000007d0" + "00" + "ff".repeat(8));
         assertLayout(
-                new PeerRequest.Deliver(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), 2_000),
+                new WriteRequest.Deliver(ID, EPOCH, KEY, new SharedRecord(SIBLINGS, 3), 2_000),
                 "06" + HEAD + KEY_BYTES + "03" + "000007d0" + SIBLINGS_BYTES);
     }
 

@@ -10,7 +10,7 @@ import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.Message;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
@@ -35,7 +35,7 @@ class OutboxTest {
 
     private static Message write(int bytes) {
         Key key = Key.of("b", "k".getBytes(StandardCharsets.UTF_8));
-        return new PeerRequest.ForwardWrite(
+        return new WriteRequest.ForwardWrite(
                 1,
                 Epoch.FIRST,
                 key,

@@ -14,6 +14,7 @@ import coterie.replication.message.RepairReply;
 import coterie.replication.message.RingReport;
 import coterie.replication.message.WitnessReply;
 import coterie.replication.message.WitnessRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
@@ -77,15 +78,15 @@ final class FaultInjector {
     /** What is sent in place of the message, or null if nothing is, and its answer only made up. */
     @Nullable Message outgoing(NodeId to, Message message) {
         return switch (message) {
-            case PeerRequest.Replicate replicate
+            case WriteRequest.Replicate replicate
                     when fault == PlantedFault.DROPS_WRITE_BACK && !coordinating -> {
                 Message stored = new PeerReply.Stored(replicate.id(), replicate.epoch());
                 cluster.schedule()
                         .after(1_000, process.self() + " pretends", () -> process.hear(to, stored));
                 yield null;
             }
-            case PeerRequest.Replicate replicate when fault == PlantedFault.RESURRECTS ->
-                    new PeerRequest.Replicate(
+            case WriteRequest.Replicate replicate when fault == PlantedFault.RESURRECTS ->
+                    new WriteRequest.Replicate(
                             replicate.id(),
                             replicate.epoch(),
                             replicate.key(),
@@ -213,7 +214,7 @@ final class FaultInjector {
             return to;
         }
         return switch (message) {
-            case PeerRequest.Replicate replicate -> standIn(to, replicate.id(), replicate.key());
+            case WriteRequest.Replicate replicate -> standIn(to, replicate.id(), replicate.key());
             case PeerRequest.Read read -> standIn(to, read.id(), read.key());
             case PeerRequest<?> _,
                     PeerReply _,
@@ -262,8 +263,8 @@ final class FaultInjector {
     Message incoming(Message message, boolean again) {
         if (fault == PlantedFault.FORGETS_FORWARDED
                 && again
-                && message instanceof PeerRequest.ForwardWrite write) {
-            return new PeerRequest.ForwardWrite(
+                && message instanceof WriteRequest.ForwardWrite write) {
+            return new WriteRequest.ForwardWrite(
                     write.id() ^ ANOTHER_ID,
                     write.epoch(),
                     write.key(),

@@ -191,6 +191,7 @@ final class HealingPhase {
                         everybody.kind(),
                         TIMEOUT_NANOS);
         process.node()
+                .ordinaryKeys()
                 .get(
                         request,
                         reading.request()
@@ -251,6 +252,7 @@ final class HealingPhase {
         ClientRequest request =
                 new ClientRequest(cluster, process, "the healer lists " + bucket, TIMEOUT_NANOS);
         process.node()
+                .ordinaryKeys()
                 .list(
                         list,
                         request.answer(outcome -> {

@@ -4,7 +4,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.message.Message;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
@@ -155,7 +155,7 @@ final class Nemesis {
             String name = "stray-" + strays++;
             cluster.history(key).undone(name, "nothing, since nobody wrote it");
             Message stray =
-                    new PeerRequest.ForwardWrite(
+                    new WriteRequest.ForwardWrite(
                             random.nextLong() >>> 1,
                             ring.epoch(),
                             key,

@@ -184,6 +184,7 @@ final class RingChangeScript {
             ResponseChecker.Writing writing =
                     judge.writing(process, key, ask, null, value, REQUEST_NANOS, "the director");
             process.node()
+                    .ordinaryKeys()
                     .put(
                             new PutRequest(
                                     key,
@@ -208,6 +209,7 @@ final class RingChangeScript {
             ResponseChecker.Reading reading =
                     judge.reading(process, key, ask, null, REQUEST_NANOS, "the director");
             process.node()
+                    .ordinaryKeys()
                     .get(
                             new GetRequest(
                                     key, null, ask.n(), ask.count(), ask.kind(), REQUEST_NANOS),

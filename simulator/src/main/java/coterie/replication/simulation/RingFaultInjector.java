@@ -13,6 +13,7 @@ import coterie.replication.message.RingReport;
 import coterie.replication.message.TransferStatus;
 import coterie.replication.message.WitnessReply;
 import coterie.replication.message.WitnessRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -63,7 +64,7 @@ final class RingFaultInjector {
                                 TransferStatus.idle(report.epoch())));
                 yield report;
             }
-            case PeerRequest.Replicate replicate
+            case WriteRequest.Replicate replicate
                     when fault == PlantedFault.WRITES_TO_ONE_RING
                             && replicate.hintFor() == null
                             && isOfOtherRingAlone(to, replicate.key()) -> {

@@ -108,6 +108,7 @@ final class SimulatedClient {
         GetRequest request =
                 new GetRequest(key, atLeast, ask.n(), ask.count(), ask.kind(), timeout);
         process.node()
+                .ordinaryKeys()
                 .get(
                         request,
                         reading.request()
@@ -137,6 +138,7 @@ final class SimulatedClient {
         PutRequest request =
                 new PutRequest(key, value, seen, ask.n(), ask.count(), ask.kind(), timeout);
         process.node()
+                .ordinaryKeys()
                 .put(
                         request,
                         writing.request()
@@ -156,6 +158,7 @@ final class SimulatedClient {
                         name + " looks what " + member + " holds of " + key,
                         timeout);
         process.node()
+                .ordinaryKeys()
                 .held(
                         key,
                         member,
@@ -175,6 +178,7 @@ final class SimulatedClient {
         ClientRequest request =
                 new ClientRequest(cluster, process, name + " lists " + key.bucket(), timeout);
         process.node()
+                .ordinaryKeys()
                 .list(
                         list,
                         request.answer(outcome -> {

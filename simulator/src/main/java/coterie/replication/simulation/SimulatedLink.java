@@ -81,7 +81,7 @@ final class SimulatedLink {
         far = there;
         saidUnreachable = false;
         retryNanos = SHORTEST_RETRY_NANOS;
-        owner.node().connected(peer);
+        owner.node().peerListener().connected(peer);
         there.hearsFrom(owner.self());
         List<Packet> packets = List.copyOf(waiting);
         waiting.clear();
@@ -162,7 +162,7 @@ final class SimulatedLink {
         waiting.clear();
         if (!saidUnreachable) {
             saidUnreachable = true;
-            owner.node().disconnected(peer);
+            owner.node().peerListener().disconnected(peer);
         }
         retryNanos = Math.min(2 * retryNanos, LONGEST_RETRY_NANOS);
         later(retryNanos, "retry", this::signOfLife);

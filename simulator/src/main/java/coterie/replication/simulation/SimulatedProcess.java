@@ -251,7 +251,7 @@ final class SimulatedProcess {
 
     /** Gives the node a message. */
     void hear(NodeId from, Message message) {
-        run(() -> node.received(from, message));
+        run(() -> node.peerListener().received(from, message));
     }
 
     /** A peer has opened a connection to this process. */
@@ -289,7 +289,7 @@ final class SimulatedProcess {
 
     /** The node is no member any more: all connections with it are closed permanently. */
     void partFrom(NodeId former) {
-        run(() -> node.disconnected(former));
+        run(() -> node.peerListener().disconnected(former));
         link(former).lose();
         SimulatedProcess there = cluster.machine(former).process();
         if (there != null) {
@@ -299,7 +299,7 @@ final class SimulatedProcess {
 
     /** A peer has said that this node is a member no more. */
     void turnedAway(NodeId by) {
-        run(() -> node.turnedAway(by, self() + " was a member"));
+        run(() -> node.peerListener().turnedAway(by, self() + " was a member"));
         leave(by + " says that it is a member no more");
     }
 

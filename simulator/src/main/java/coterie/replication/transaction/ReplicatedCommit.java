@@ -88,6 +88,7 @@ final class ReplicatedCommit {
         pass(TIMEOUT_MILLIS);
         for (Key key : TransactionWorkload.KEYS) {
             troupe.node("n2")
+                    .strongKeys()
                     .strong(
                             new StrongRequest(key, null, null, TIMEOUT_MILLIS * VirtualTime.MILLI),
                             outcome -> fates.add(fateOf(outcome)));
@@ -111,6 +112,7 @@ final class ReplicatedCommit {
                         .map(key -> new Part(key, Condition.Always.ALWAYS, value))
                         .toList();
         troupe.node(node)
+                .strongKeys()
                 .transact(
                         new TransactionRequest(id, parts, null, TIMEOUT_MILLIS * VirtualTime.MILLI),
                         outcome ->

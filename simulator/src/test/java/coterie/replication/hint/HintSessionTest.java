@@ -3,7 +3,7 @@ package coterie.replication.hint;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ShardFixture;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.Event;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
@@ -43,7 +43,7 @@ class HintSessionTest {
         deliver(most + 8, bytes);
         stage.pass(LONGEST_MILLIS + 1);
 
-        assertThat(stage.said(ShardFixture.ONE, PeerRequest.Deliver.class)).hasSize(most);
+        assertThat(stage.said(ShardFixture.ONE, WriteRequest.Deliver.class)).hasSize(most);
         assertThat(wentWell).containsExactly(false);
     }
 
@@ -55,7 +55,7 @@ class HintSessionTest {
         stage.pass(LONGEST_MILLIS + 1);
 
         assertThat(stage.count(Event.HINT_DELIVERED)).isEqualTo(128);
-        assertThat(stage.said(ShardFixture.ONE, PeerRequest.Deliver.class)).hasSize(256);
+        assertThat(stage.said(ShardFixture.ONE, WriteRequest.Deliver.class)).hasSize(256);
         assertThat(wentWell).containsExactly(true);
     }
 }

@@ -27,6 +27,7 @@ class OldestHintTest {
         int before = stage.said(ShardFixture.ONE, Gossip.Pong.class).size();
         stage.one()
                 .node()
+                .peerListener()
                 .received(
                         ShardFixture.TWO,
                         new Gossip.Ping(before, ShardFixture.EPOCH, 0, List.of()));

@@ -46,7 +46,7 @@ class TransferSourceTest {
     /** What n1 says to a request of a node. */
     private PeerReply ask(String from, RepairRequest<?> request) {
         int before = troupe.said("n1", PeerReply.class).size();
-        troupe.node("n1").received(ScriptedCluster.id(from), request);
+        troupe.node("n1").peerListener().received(ScriptedCluster.id(from), request);
         troupe.pass(10);
         return troupe.said("n1", PeerReply.class).stream()
                 .skip(before)

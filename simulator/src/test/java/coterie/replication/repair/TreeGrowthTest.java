@@ -55,7 +55,7 @@ class TreeGrowthTest {
 
     private void repair(String node) {
         cluster.forgetMessages();
-        cluster.node(node).startRound(_ -> {});
+        cluster.node(node).repair().startRound(_ -> {});
         cluster.pass(30_000);
     }
 

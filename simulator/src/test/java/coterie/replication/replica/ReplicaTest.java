@@ -6,6 +6,7 @@ import coterie.replication.ShardFixture;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
@@ -109,7 +110,7 @@ class ReplicaTest {
                 .shard()
                 .serve(
                         ShardFixture.TWO,
-                        new PeerRequest.Replicate(
+                        new WriteRequest.Replicate(
                                 1,
                                 OTHER_EPOCH,
                                 key,
@@ -132,12 +133,12 @@ class ReplicaTest {
     }
 
     private static PeerRequest<?> delivery(Key key, Epoch epoch) {
-        return new PeerRequest.Deliver(
+        return new WriteRequest.Deliver(
                 1, epoch, key, new SharedRecord(ShardFixture.written(1), 3), TIMEOUT_MILLIS);
     }
 
     private static PeerRequest<?> write(Key key, @Nullable NodeId hintFor) {
-        return new PeerRequest.Replicate(
+        return new WriteRequest.Replicate(
                 1,
                 ShardFixture.EPOCH,
                 key,

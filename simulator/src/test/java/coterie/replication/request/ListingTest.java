@@ -54,6 +54,7 @@ class ListingTest {
             byte @Nullable [] after) {
         List<ListOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
+                .ordinaryKeys()
                 .list(
                         new ListRequest("b", new byte[0], after, limit, r, TIMEOUT_NANOS),
                         outcomes::add);
@@ -171,6 +172,7 @@ class ListingTest {
                 to.value().equals("n1") || !(message instanceof PeerRequest.ListKeys));
         List<ListOutcome> outcomes = new ArrayList<>();
         troupe.node("n1")
+                .ordinaryKeys()
                 .list(
                         new ListRequest(
                                 "b", new byte[0], null, 10, ReplicaCount.Word.ALL, TIMEOUT_NANOS),

@@ -14,6 +14,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.Membership;
@@ -109,8 +110,8 @@ class RequestsAcrossEpochsTest {
         stage.pass(20);
     }
 
-    private List<PeerRequest.Replicate> sentTo(NodeId node) {
-        return stage.saidTo(node, PeerRequest.Replicate.class);
+    private List<WriteRequest.Replicate> sentTo(NodeId node) {
+        return stage.saidTo(node, WriteRequest.Replicate.class);
     }
 
     private void acknowledges(NodeId node) {
@@ -173,7 +174,7 @@ class RequestsAcrossEpochsTest {
     @Test
     void aWriteThatIsRejectedForItsEpochIsSentAgainAsItIsOnceTheRingHasCome() {
         put();
-        PeerRequest.Replicate first = sentTo(leaver()).getLast();
+        WriteRequest.Replicate first = sentTo(leaver()).getLast();
         shard.take(
                 leaver(), new PeerReply.Refused(first.id(), switched.epoch(), Reason.OTHER_EPOCH));
         stage.pass(20);
@@ -193,7 +194,7 @@ class RequestsAcrossEpochsTest {
     @Test
     void aWriteThatIsRejectedForARingThatHasComeMeanwhileIsSentAgainAtOnce() {
         put();
-        PeerRequest.Replicate first = sentTo(leaver()).getLast();
+        WriteRequest.Replicate first = sentTo(leaver()).getLast();
         adopt(begun);
         shard.take(leaver(), new PeerReply.Refused(first.id(), begun.epoch(), Reason.OTHER_EPOCH));
         stage.pass(20);
@@ -285,7 +286,7 @@ class RequestsAcrossEpochsTest {
         small.pass(100);
 
         assertThat(outcomes).first().isInstanceOf(WriteOutcome.Written.class);
-        assertThat(small.said(ShardFixture.ONE, PeerRequest.Replicate.class))
+        assertThat(small.said(ShardFixture.ONE, WriteRequest.Replicate.class))
                 .first()
                 .extracting(replicate -> replicate.record().copies())
                 .as("the default n, so that a third member comes to hold it")

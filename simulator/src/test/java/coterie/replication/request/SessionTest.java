@@ -18,8 +18,8 @@ import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.ReplicationFactors;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.RecordLookup;
@@ -57,9 +57,9 @@ class SessionTest {
     /** From now on no write reaches the nodes in these places. */
     private void miss(Integer... missing) {
         troupe.onArrival((to, message) ->
-                !(message instanceof PeerRequest.Deliver
+                !(message instanceof WriteRequest.Deliver
                         || message instanceof RepairRequest
-                        || (message instanceof PeerRequest.Replicate
+                        || (message instanceof WriteRequest.Replicate
                                 && List.of(missing).contains(places.indexOf(to.value())))));
     }
 
@@ -87,7 +87,7 @@ class SessionTest {
 
     private void write(int place, PutRequest request) {
         List<WriteOutcome> outcomes = new ArrayList<>();
-        troupe.node(places.get(place)).put(request, outcomes::add);
+        troupe.node(places.get(place)).ordinaryKeys().put(request, outcomes::add);
         troupe.pass(250);
         assertThat(outcomes).singleElement().isInstanceOf(WriteOutcome.Written.class);
     }
@@ -95,6 +95,7 @@ class SessionTest {
     private List<String> read(int place, Kind kind) {
         List<ReadOutcome> outcomes = new ArrayList<>();
         troupe.node(places.get(place))
+                .ordinaryKeys()
                 .get(new GetRequest(KEY, null, null, null, kind, TIMEOUT_NANOS), outcomes::add);
         troupe.pass(250);
         return outcomes.getFirst() instanceof ReadOutcome.Read read
@@ -198,9 +199,9 @@ class SessionTest {
         ScriptedCluster mixed = new ScriptedCluster(3, 4);
         List<WriteOutcome> outcomes = new ArrayList<>();
         mixed.pass(2_000);
-        mixed.node("n1").put(put("early", Kind.SESSION), outcomes::add);
+        mixed.node("n1").ordinaryKeys().put(put("early", Kind.SESSION), outcomes::add);
         mixed.pass(250);
-        mixed.node("n1").put(put("in time", Kind.SESSION), outcomes::add);
+        mixed.node("n1").ordinaryKeys().put(put("in time", Kind.SESSION), outcomes::add);
         mixed.pass(50);
         mixed.agree(new Command.SetStrongCopies(3));
         mixed.pass(200);

@@ -15,8 +15,8 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.Message;
 import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -177,22 +177,24 @@ final class SessionWorld {
     private boolean arrives(NodeId to, Message message) {
         boolean isLost = random.nextInt(5) == 0;
         return switch (message) {
-            case PeerRequest.Replicate replicate -> {
+            case WriteRequest.Replicate replicate -> {
                 if (isAcknowledgedAtOnce(isLost) && !troupe.senderOf(message).equals(to)) {
                     troupe.node(troupe.senderOf(message).value())
+                            .peerListener()
                             .received(to, new PeerReply.Stored(replicate.id(), replicate.epoch()));
                 }
                 yield !isLost && !(isReading && mistake == Mistake.NO_WRITE_BACK);
             }
             case PeerReply.ReadReply held when mistake == Mistake.UNVERIFIED_COUNTS -> {
                 troupe.node(to.value())
+                        .peerListener()
                         .received(
                                 troupe.senderOf(message),
                                 new PeerReply.ReadReply(
                                         held.id(), held.epoch(), held.record(), true));
                 yield false;
             }
-            case PeerRequest.Deliver _, RepairRequest<?> _ -> repairs;
+            case WriteRequest.Deliver _, RepairRequest<?> _ -> repairs;
             default -> true;
         };
     }
@@ -225,6 +227,7 @@ final class SessionWorld {
         ReplicaCount r = kind == Quorum.Kind.SLOPPY ? ReplicaCount.Word.QUORUM : null;
         List<ReadOutcome> outcomes = new ArrayList<>();
         troupe.node(anyNode())
+                .ordinaryKeys()
                 .get(
                         new GetRequest(
                                 key(key), null, null, r, kind, TIMEOUT_MILLIS * VirtualTime.MILLI),
@@ -263,7 +266,7 @@ final class SessionWorld {
             request = request.having(troupe.held(node, key(key)).siblings().context(), null);
         }
         List<WriteOutcome> outcomes = new ArrayList<>();
-        troupe.node(node).put(request, outcomes::add);
+        troupe.node(node).ordinaryKeys().put(request, outcomes::add);
         if (await(outcomes) instanceof WriteOutcome.Written) {
             history.acknowledged(session, write);
         }

@@ -16,6 +16,7 @@ import coterie.replication.hint.HintDelivery;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerReply.Reason;
 import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.Latencies;
 import coterie.ring.Key;
 import coterie.ring.Membership;
@@ -223,7 +224,7 @@ class SloppyRequestTest {
         stage.pass(50);
         new HintDelivery(shard.context()).start();
         stage.pass(1);
-        long id = stage.saidTo(quickest, PeerRequest.Deliver.class).getFirst().id();
+        long id = stage.saidTo(quickest, WriteRequest.Deliver.class).getFirst().id();
 
         shard.take(quickest, new PeerReply.Delivered(id, shard.context().epoch(), 0));
 
@@ -341,17 +342,17 @@ class SloppyRequestTest {
         shard.adopt(new ClusterMetadata(begun(leaver), new TreeMap<>(), new TreeMap<>()));
         stage.pass(20);
 
-        assertThat(stage.saidTo(fallback, PeerRequest.Replicate.class))
+        assertThat(stage.saidTo(fallback, WriteRequest.Replicate.class))
                 .singleElement()
-                .extracting(PeerRequest.Replicate::hintFor)
+                .extracting(WriteRequest.Replicate::hintFor)
                 .isNull();
-        assertThat(stage.saidTo(second, PeerRequest.Replicate.class))
+        assertThat(stage.saidTo(second, WriteRequest.Replicate.class))
                 .singleElement()
-                .extracting(PeerRequest.Replicate::hintFor)
+                .extracting(WriteRequest.Replicate::hintFor)
                 .isEqualTo(stayer);
         for (NodeId node : List.of(leaver, fallback, second)) {
             assertThat(written).isEmpty();
-            long id = stage.saidTo(node, PeerRequest.Replicate.class).getFirst().id();
+            long id = stage.saidTo(node, WriteRequest.Replicate.class).getFirst().id();
             shard.take(node, new PeerReply.Stored(id, shard.context().epoch()));
             stage.pass(20);
         }
@@ -437,11 +438,11 @@ class SloppyRequestTest {
                                 TIMEOUT_NANOS),
                         written::add);
         stage.pass(1_000);
-        assertThat(stage.saidTo(stayer, PeerRequest.Replicate.class)).isEmpty();
+        assertThat(stage.saidTo(stayer, WriteRequest.Replicate.class)).isEmpty();
 
         stage.congest(false);
         stage.pass(20);
-        long id = stage.saidTo(stayer, PeerRequest.Replicate.class).getFirst().id();
+        long id = stage.saidTo(stayer, WriteRequest.Replicate.class).getFirst().id();
         shard.take(stayer, new PeerReply.Stored(id, shard.context().epoch()));
         stage.pass(20);
 

@@ -18,6 +18,7 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RegisterReply;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.register.Condition;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
@@ -207,7 +208,7 @@ class RecordMemoryUsageTest {
     private static void writeStrongly(Node node) {
         Content value = new Content("a/b", new byte[RECORD_BYTES]);
         Change write = new Change(Condition.Always.ALWAYS, value, null);
-        node.strong(new StrongRequest(KEY, write, null, TIMEOUT_NANOS), _ -> {});
+        node.strongKeys().strong(new StrongRequest(KEY, write, null, TIMEOUT_NANOS), _ -> {});
     }
 
     @Test
@@ -219,7 +220,7 @@ class RecordMemoryUsageTest {
         troupe.onArrival((_, message) -> !(message instanceof RegisterReply.AcceptorResponse));
         first.heldRecords(0).add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
 
-        first.strong(new StrongRequest(KEY, null, null, TIMEOUT_NANOS), _ -> {});
+        first.strongKeys().strong(new StrongRequest(KEY, null, null, TIMEOUT_NANOS), _ -> {});
 
         troupe.pass(10);
         assertThat(first.heldRecords(0).areTooMany()).isTrue();
@@ -234,7 +235,7 @@ class RecordMemoryUsageTest {
         writeStrongly(second);
         troupe.pass(500);
         troupe.silence(primary(troupe, 0).self().value());
-        second.connected(primary(troupe, 0).self());
+        second.peerListener().connected(primary(troupe, 0).self());
         second.heldRecords(0).add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
         long prepares = troupe.count(Event.STRONG_PREPARE);
 
@@ -257,7 +258,7 @@ class RecordMemoryUsageTest {
         stage.pass(100);
 
         assertThat(written).containsExactly(Failure.Overloaded.OVERLOADED);
-        assertThat(stage.said(ShardFixture.ONE, PeerRequest.Replicate.class)).isEmpty();
+        assertThat(stage.said(ShardFixture.ONE, WriteRequest.Replicate.class)).isEmpty();
     }
 
     @Test

@@ -124,7 +124,7 @@ final class AvailabilityCheck {
     }
 
     private void repair() {
-        cluster.servers().forEach(server -> server.node().startRound(_ -> {}));
+        cluster.servers().forEach(server -> server.node().repair().startRound(_ -> {}));
         cluster.schedule().time().pass(5_000);
     }
 
@@ -181,9 +181,10 @@ final class AvailabilityCheck {
                     StrongOutcome.Absent.class,
                     "strong read",
                     (node, done) ->
-                            node.strong(
-                                    new StrongRequest(key, null, null, TIMEOUT_NANOS),
-                                    done::accept));
+                            node.strongKeys()
+                                    .strong(
+                                            new StrongRequest(key, null, null, TIMEOUT_NANOS),
+                                            done::accept));
             change(key("expiring" + i), expiring, null);
         }
         change(key(FEED_BUCKET, "followed"), lasting, null);
@@ -205,21 +206,24 @@ final class AvailabilityCheck {
             expect(
                     TransactionOutcome.Committed.class,
                     "transaction",
-                    (node, done) -> node.transact(request, done::accept));
+                    (node, done) -> node.strongKeys().transact(request, done::accept));
             expect(
                     SnapshotOutcome.Taken.class,
                     "snapshot",
-                    (node, done) -> node.snapshot(keys, TIMEOUT_NANOS, done::accept));
+                    (node, done) -> node.strongKeys().snapshot(keys, TIMEOUT_NANOS, done::accept));
         }
     }
 
     private void scan() {
         ListRequest list = new ListRequest(BUCKET, new byte[0], null, 100, TIMEOUT_NANOS);
-        expect(ListOutcome.Listed.class, "listing", (node, done) -> node.list(list, done::accept));
+        expect(
+                ListOutcome.Listed.class,
+                "listing",
+                (node, done) -> node.ordinaryKeys().list(list, done::accept));
         expect(
                 ListOutcome.Listed.class,
                 "strong listing",
-                (node, done) -> node.listStrong(list, done::accept));
+                (node, done) -> node.strongKeys().listStrong(list, done::accept));
         for (PartitionId partition : cluster.partitioner().all()) {
             RangeRequest range =
                     new RangeRequest(
@@ -231,11 +235,11 @@ final class AvailabilityCheck {
             expect(
                     RangeOutcome.Page.class,
                     "range read",
-                    (node, done) -> node.range(range, done::accept));
+                    (node, done) -> node.ordinaryKeys().range(range, done::accept));
             expect(
                     RangeOutcome.Page.class,
                     "strong range read",
-                    (node, done) -> node.rangeStrong(range, done::accept));
+                    (node, done) -> node.strongKeys().rangeStrong(range, done::accept));
         }
         for (boolean isStrong : List.of(false, true)) {
             ChangeFilter all =
@@ -249,7 +253,7 @@ final class AvailabilityCheck {
             expect(
                     FeedOutcome.Events.class,
                     "feed",
-                    (node, done) -> node.changes(feed, done::accept));
+                    (node, done) -> node.feeds().changes(feed, done::accept));
         }
     }
 
@@ -258,7 +262,7 @@ final class AvailabilityCheck {
         expect(
                 ReadOutcome.Read.class,
                 "read of " + key,
-                (node, done) -> node.get(request, done::accept));
+                (node, done) -> node.ordinaryKeys().get(request, done::accept));
     }
 
     private @Nullable CausalContext put(Key key, Value value, @Nullable CausalContext seen) {
@@ -267,7 +271,7 @@ final class AvailabilityCheck {
                 expect(
                         WriteOutcome.Written.class,
                         "write of " + key,
-                        (node, done) -> node.put(request, done::accept));
+                        (node, done) -> node.ordinaryKeys().put(request, done::accept));
         return written == null ? null : written.context();
     }
 
@@ -285,7 +289,7 @@ final class AvailabilityCheck {
         expect(
                 StrongOutcome.Changed.class,
                 "strong write of " + key,
-                (node, done) -> node.strong(request, done::accept));
+                (node, done) -> node.strongKeys().strong(request, done::accept));
     }
 
     /** Sends one request through any node, and returns its outcome if that is the expected one. */

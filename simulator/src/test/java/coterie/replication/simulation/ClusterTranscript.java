@@ -132,6 +132,7 @@ final class ClusterTranscript {
         ResponseChecker.Writing writing =
                 judge.writing(process, key, ask, context, value, TIMEOUT_NANOS, CLIENT);
         process.node()
+                .ordinaryKeys()
                 .put(
                         new PutRequest(
                                 key,
@@ -180,6 +181,7 @@ final class ClusterTranscript {
         ResponseChecker.Reading reading =
                 judge.reading(process, key, ask, atLeast, TIMEOUT_NANOS, CLIENT);
         process.node()
+                .ordinaryKeys()
                 .get(
                         new GetRequest(
                                 key, atLeast, ask.n(), ask.count(), ask.kind(), TIMEOUT_NANOS),
@@ -239,7 +241,7 @@ final class ClusterTranscript {
     /** A node compares all that it holds with all of its peers. */
     void compare(String node) {
         scribe.line(node, "begins a round of anti-entropy");
-        process(node).node().startRound(_ -> {});
+        process(node).node().repair().startRound(_ -> {});
     }
 
     /** A node hears a message that no other one has any reason to send. */

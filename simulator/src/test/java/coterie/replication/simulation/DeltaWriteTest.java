@@ -2,7 +2,7 @@ package coterie.replication.simulation;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.storage.version.Siblings;
 import java.util.ArrayList;
 import java.util.List;
@@ -23,7 +23,7 @@ class DeltaWriteTest {
     private void recordWrites() {
         nodes.interceptor.loses =
                 (_, message) -> {
-                    if (message instanceof PeerRequest.Write) {
+                    if (message instanceof WriteRequest) {
                         sent.add(message.getClass());
                     }
                     return false;
@@ -37,7 +37,7 @@ class DeltaWriteTest {
         write(1, "b", 3);
         assertThat(sent)
                 .containsExactly(
-                        PeerRequest.ReplicateDelta.class, PeerRequest.ReplicateDelta.class);
+                        WriteRequest.ReplicateDelta.class, WriteRequest.ReplicateDelta.class);
         write(2, "c", 3);
 
         Siblings before = nodes.stored(0);
@@ -56,9 +56,9 @@ class DeltaWriteTest {
 
         assertThat(sent)
                 .containsExactly(
-                        PeerRequest.ReplicateDelta.class,
-                        PeerRequest.ReplicateDelta.class,
-                        PeerRequest.Replicate.class);
+                        WriteRequest.ReplicateDelta.class,
+                        WriteRequest.ReplicateDelta.class,
+                        WriteRequest.Replicate.class);
         assertThat(nodes.stored(2)).isEqualTo(nodes.stored(0));
         assertThat(nodes.stored(2).sizeBytes()).isEqualTo(2_000);
     }

@@ -13,7 +13,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Version;
 import coterie.replication.shard.Event;
@@ -83,7 +83,8 @@ final class ExpiringCluster {
         cluster.beginStrongKeys();
         pass(3_000);
         ask(listener ->
-                node(0).strong(
+                node(0).strongKeys()
+                        .strong(
                                 new StrongRequest(KEY, null, null, TIMEOUT_NANOS),
                                 listener::accept));
         pass(2_000);
@@ -143,7 +144,7 @@ final class ExpiringCluster {
                         new ReplicaCount.Exactly(w),
                         Quorum.Kind.STRICT,
                         TIMEOUT_NANOS);
-        Object outcome = ask(listener -> node(node).put(put, listener::accept));
+        Object outcome = ask(listener -> node(node).ordinaryKeys().put(put, listener::accept));
         assertThat(outcome).isInstanceOf(WriteOutcome.Written.class);
         return ((WriteOutcome.Written) outcome).context();
     }
@@ -153,7 +154,7 @@ final class ExpiringCluster {
         GetRequest get =
                 new GetRequest(
                         KEY, null, 3, ReplicaCount.Word.ALL, Quorum.Kind.STRICT, TIMEOUT_NANOS);
-        Object outcome = ask(listener -> node(node).get(get, listener::accept));
+        Object outcome = ask(listener -> node(node).ordinaryKeys().get(get, listener::accept));
         assertThat(outcome).isInstanceOf(ReadOutcome.Read.class);
         return ((ReadOutcome.Read) outcome)
                 .siblings().values().stream().map(one -> NamedValues.name(one.value())).toList();
@@ -162,6 +163,7 @@ final class ExpiringCluster {
     Object strong(int node, StrongRequest.@Nullable Action action) {
         return ask(listener ->
                 node(node)
+                        .strongKeys()
                         .strong(
                                 new StrongRequest(KEY, action, null, TIMEOUT_NANOS),
                                 listener::accept));
@@ -178,8 +180,8 @@ final class ExpiringCluster {
     int listed(int node) {
         ListRequest list = new ListRequest(KEY.bucket(), new byte[0], null, 10, TIMEOUT_NANOS);
         return Stream.of(
-                        ask(listener -> node(node).list(list, listener::accept)),
-                        ask(listener -> node(node).listStrong(list, listener::accept)))
+                        ask(listener -> node(node).ordinaryKeys().list(list, listener::accept)),
+                        ask(listener -> node(node).strongKeys().listStrong(list, listener::accept)))
                 .mapToInt(outcome -> ((ListOutcome.Listed) outcome).keys().size())
                 .sum();
     }
@@ -196,13 +198,13 @@ final class ExpiringCluster {
     void missWrites(Integer... nodes) {
         List<NodeId> deaf = Stream.of(nodes).map(node -> machines.get(node).id()).toList();
         interceptor.loses =
-                (to, message) -> message instanceof PeerRequest.Replicate && deaf.contains(to);
+                (to, message) -> message instanceof WriteRequest.Replicate && deaf.contains(to);
     }
 
     /** Runs a round of anti-entropy on one node after another. */
     void repair() {
         for (int node = 0; node < machines.size(); node++) {
-            node(node).startRound(_ -> {});
+            node(node).repair().startRound(_ -> {});
             pass(2_500);
         }
     }

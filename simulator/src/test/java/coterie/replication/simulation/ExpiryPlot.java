@@ -121,7 +121,7 @@ final class ExpiryPlot {
             case 7, 8 -> update(node, key("hot" + random.nextInt(3)));
             case 9 -> transact(node);
             case 10 -> snapshot(node);
-            default -> node.startRound(_ -> {});
+            default -> node.repair().startRound(_ -> {});
         }
     }
 
@@ -154,24 +154,26 @@ final class ExpiryPlot {
                     }
                 };
         if (isStrong) {
-            node.strong(
-                    new StrongRequest(
-                            key,
-                            new StrongRequest.Change(Condition.Absent.ABSENT, value),
-                            null,
-                            TIMEOUT_NANOS),
-                    note::accept);
+            node.strongKeys()
+                    .strong(
+                            new StrongRequest(
+                                    key,
+                                    new StrongRequest.Change(Condition.Absent.ABSENT, value),
+                                    null,
+                                    TIMEOUT_NANOS),
+                            note::accept);
         } else {
-            node.put(
-                    new PutRequest(
-                            key,
-                            value,
-                            null,
-                            null,
-                            ReplicaCount.Word.ALL,
-                            Quorum.Kind.STRICT,
-                            TIMEOUT_NANOS),
-                    note::accept);
+            node.ordinaryKeys()
+                    .put(
+                            new PutRequest(
+                                    key,
+                                    value,
+                                    null,
+                                    null,
+                                    ReplicaCount.Word.ALL,
+                                    Quorum.Kind.STRICT,
+                                    TIMEOUT_NANOS),
+                            note::accept);
         }
     }
 
@@ -181,16 +183,17 @@ final class ExpiryPlot {
         Runnable absent =
                 () -> require(now() >= deadline(name) - 2 * ERROR_MILLIS, name + " expired early");
         if (key.bytes()[0] == 's') {
-            node.strong(
-                    new StrongRequest(key, null, null, TIMEOUT_NANOS),
-                    outcome -> {
-                        if (outcome instanceof StrongOutcome.Found found) {
-                            shown(found.content(), askedAt);
-                        } else if (outcome instanceof StrongOutcome.Absent) {
-                            absent.run();
-                            goneSince.putIfAbsent(name, now());
-                        }
-                    });
+            node.strongKeys()
+                    .strong(
+                            new StrongRequest(key, null, null, TIMEOUT_NANOS),
+                            outcome -> {
+                                if (outcome instanceof StrongOutcome.Found found) {
+                                    shown(found.content(), askedAt);
+                                } else if (outcome instanceof StrongOutcome.Absent) {
+                                    absent.run();
+                                    goneSince.putIfAbsent(name, now());
+                                }
+                            });
         } else {
             read(
                     node,
@@ -205,20 +208,23 @@ final class ExpiryPlot {
 
     private void read(Node node, Key key, Consumer<Siblings> listener) {
         long askedAt = now();
-        node.get(
-                new GetRequest(
-                        key,
-                        null,
-                        null,
-                        ReplicaCount.Word.QUORUM,
-                        Quorum.Kind.STRICT,
-                        TIMEOUT_NANOS),
-                outcome -> {
-                    if (outcome instanceof ReadOutcome.Read read) {
-                        read.siblings().values().forEach(one -> shown(one.value(), askedAt));
-                        listener.accept(read.siblings());
-                    }
-                });
+        node.ordinaryKeys()
+                .get(
+                        new GetRequest(
+                                key,
+                                null,
+                                null,
+                                ReplicaCount.Word.QUORUM,
+                                Quorum.Kind.STRICT,
+                                TIMEOUT_NANOS),
+                        outcome -> {
+                            if (outcome instanceof ReadOutcome.Read read) {
+                                read.siblings()
+                                        .values()
+                                        .forEach(one -> shown(one.value(), askedAt));
+                                listener.accept(read.siblings());
+                            }
+                        });
     }
 
     /** Replaces what it has read, or writes blindly. */
@@ -237,16 +243,18 @@ final class ExpiryPlot {
                                     ReplicaCount.Word.ALL,
                                     Quorum.Kind.STRICT,
                                     TIMEOUT_NANOS);
-                    node.put(
-                            put,
-                            outcome -> {
-                                if (outcome instanceof WriteOutcome.Written) {
-                                    seen.values()
-                                            .forEach(one ->
-                                                    goneSince.putIfAbsent(
-                                                            NamedValues.name(one.value()), now()));
-                                }
-                            });
+                    node.ordinaryKeys()
+                            .put(
+                                    put,
+                                    outcome -> {
+                                        if (outcome instanceof WriteOutcome.Written) {
+                                            seen.values()
+                                                    .forEach(one ->
+                                                            goneSince.putIfAbsent(
+                                                                    NamedValues.name(one.value()),
+                                                                    now()));
+                                        }
+                                    });
                 });
     }
 
@@ -260,33 +268,39 @@ final class ExpiryPlot {
                                     new TransactionRequest.Part(
                                             key, Condition.Always.ALWAYS, value))
                             .toList();
-            node.transact(
-                    new TransactionRequest(NamedValues.name(value), parts, null, TIMEOUT_NANOS),
-                    _ -> {});
+            node.strongKeys()
+                    .transact(
+                            new TransactionRequest(
+                                    NamedValues.name(value), parts, null, TIMEOUT_NANOS),
+                            _ -> {});
         }
     }
 
     /** Each key expires by itself, so one may be missing, but only at about its time. */
     private void snapshot(Node node) {
-        node.snapshot(
-                PAIR,
-                TIMEOUT_NANOS,
-                outcome -> {
-                    if (outcome
-                            instanceof
-                            SnapshotOutcome.Taken(SortedMap<Key, StrongOutcome.Found> values)) {
-                        List<String> names =
-                                values.values().stream()
-                                        .map(found -> NamedValues.name(found.content()))
-                                        .distinct()
-                                        .toList();
-                        require(names.size() < 2, "a snapshot mixes " + names);
-                        require(
-                                values.size() != 1
-                                        || now() >= deadline(names.getFirst()) - 2 * ERROR_MILLIS,
-                                "a snapshot has half of " + names);
-                    }
-                });
+        node.strongKeys()
+                .snapshot(
+                        PAIR,
+                        TIMEOUT_NANOS,
+                        outcome -> {
+                            if (outcome
+                                    instanceof
+                                    SnapshotOutcome.Taken(
+                                            SortedMap<Key, StrongOutcome.Found> values)) {
+                                List<String> names =
+                                        values.values().stream()
+                                                .map(found -> NamedValues.name(found.content()))
+                                                .distinct()
+                                                .toList();
+                                require(names.size() < 2, "a snapshot mixes " + names);
+                                require(
+                                        values.size() != 1
+                                                || now()
+                                                        >= deadline(names.getFirst())
+                                                                - 2 * ERROR_MILLIS,
+                                        "a snapshot has half of " + names);
+                            }
+                        });
     }
 
     int checked() {
@@ -302,7 +316,7 @@ final class ExpiryPlot {
         }
         for (int turn = 0; turn < 40 && (turn < PURGE_TURNS || unfreed() > 0); turn++) {
             cluster.schedule().time().advance(5 * SECOND_NANOS);
-            cluster.servers().forEach(one -> one.node().startRound(_ -> {}));
+            cluster.servers().forEach(one -> one.node().repair().startRound(_ -> {}));
         }
         Node node = cluster.servers().getFirst().node();
         written.keySet().forEach(key -> readOnce(node, key));
@@ -310,7 +324,8 @@ final class ExpiryPlot {
         cluster.schedule().time().advance(TIMEOUT_NANOS);
         boolean hasLoss =
                 cluster.servers().stream()
-                        .anyMatch(one -> one.node().strongStatus().lostPartitions() > 0);
+                        .anyMatch(
+                                one -> one.node().strongKeys().strongStatus().lostPartitions() > 0);
         require(unfreed() == 0 || hasLoss, unfreed() + " rows stay in the expiry index");
         // That rule counts all repairs, but waits only for the scenario's own keys to converge.
         cluster.findings().violations().stream()

@@ -20,7 +20,7 @@ import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.register.Intent;
 import coterie.replication.register.Version;
@@ -241,14 +241,14 @@ class ExpiryTest {
         Siblings dropped = Siblings.of(both.context(), List.of(live));
         for (int node = 0; node < OUTSIDER; node++) {
             Message store =
-                    new PeerRequest.Replicate(
+                    new WriteRequest.Replicate(
                             0,
                             nodes.node(0).topology().epoch(),
                             KEY,
                             new SharedRecord(node == 0 ? dropped : both, 3),
                             null,
                             1_000);
-            nodes.node(node).received(nodes.machines.get(OUTSIDER).id(), store);
+            nodes.node(node).peerListener().received(nodes.machines.get(OUTSIDER).id(), store);
         }
         nodes.pass(100);
         assertThat(nodes.get(OUTSIDER)).containsExactly("live");
@@ -393,6 +393,7 @@ class ExpiryTest {
                                     KEY, Condition.Always.ALWAYS, nodes.value(0, "b", 60_000), ttl);
                     return nodes.ask(listener ->
                             nodes.node(0)
+                                    .strongKeys()
                                     .transact(
                                             new TransactionRequest(
                                                     "t", List.of(part), null, TIMEOUT_NANOS),
@@ -444,6 +445,7 @@ class ExpiryTest {
             Key key = Key.of(KEY.bucket(), Integer.toString(i).getBytes(UTF_8));
             if (isStrong) {
                 nodes.node(i % 4)
+                        .strongKeys()
                         .strong(
                                 new StrongRequest(
                                         key,
@@ -453,6 +455,7 @@ class ExpiryTest {
                                 outcomes::add);
             } else {
                 nodes.node(i % 4)
+                        .ordinaryKeys()
                         .put(
                                 new PutRequest(
                                         key,
@@ -549,9 +552,11 @@ class ExpiryTest {
         RangeRequest read = new RangeRequest(all, 9, 99, null, ExpiringCluster.TIMEOUT_NANOS);
         for (long ttlMillis : List.of(-5_000L, 60_000L)) {
             at.put(0, at.value(0, "v", ttlMillis), null, 3);
-            Object ordinary = at.ask(listener -> at.node(0).range(read, listener::accept));
+            Object ordinary =
+                    at.ask(listener -> at.node(0).ordinaryKeys().range(read, listener::accept));
             at.putStrong(0, at.value(0, "v", ttlMillis));
-            Object strong = at.ask(listener -> at.node(0).rangeStrong(read, listener::accept));
+            Object strong =
+                    at.ask(listener -> at.node(0).strongKeys().rangeStrong(read, listener::accept));
 
             assertThat(List.of(ordinary, strong))
                     .map(page -> ((RangeOutcome.Page) page).entries().size())

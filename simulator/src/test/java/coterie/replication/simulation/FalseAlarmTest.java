@@ -126,11 +126,12 @@ class FalseAlarmTest {
         victim.disks().disk(victim.disks().shardOf(key)).corrupt(ShardTable.CELLS, row);
         cluster.network().isolated().add(victim.id());
         victim.start();
-        victim.process().node().startRound(_ -> {});
+        victim.process().node().repair().startRound(_ -> {});
 
         schedule.time().pass(60_000);
 
-        assertThat(victim.process().node().strongStatus().unrepairedKeys()).isPositive();
+        assertThat(victim.process().node().strongKeys().strongStatus().unrepairedKeys())
+                .isPositive();
         assertThat(plot.hasAcceptedLoss()).isFalse();
     }
 }

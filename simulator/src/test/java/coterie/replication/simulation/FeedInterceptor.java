@@ -1,9 +1,10 @@
 package coterie.replication.simulation;
 
 import coterie.replication.Node;
+import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.message.Message;
 import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.CellScan;
@@ -53,7 +54,7 @@ final class FeedInterceptor implements Interceptor {
 
     @Override
     public @Nullable Message outgoing(NodeId from, NodeId to, Message message) {
-        feedMessages += message instanceof PeerRequest.OfFeed ? 1 : 0;
+        feedMessages += message instanceof FeedPeerRequest ? 1 : 0;
         boolean isLost = loses.test(from, to, message);
         if (message instanceof PeerReply.ChangePage reply) {
             ChangePosition at = reply.page().from();
@@ -70,17 +71,17 @@ final class FeedInterceptor implements Interceptor {
                         reply.id(), reply.epoch(), reply.shards(), true, reply.page());
             }
         }
-        if (fault == FeedFault.ANY_EPOCH && message instanceof PeerRequest.Changes asked) {
+        if (fault == FeedFault.ANY_EPOCH && message instanceof FeedPeerRequest.Changes asked) {
             Node receiver = Objects.requireNonNull(cluster.machine(to).process()).node();
-            return new PeerRequest.Changes(
+            return new FeedPeerRequest.Changes(
                     asked.id(), receiver.adopted(), asked.shard(), asked.scan());
         }
         if (fault == FeedFault.REPLICA_STATE
                 && isLost
-                && message instanceof PeerRequest.Replicate copy) {
+                && message instanceof WriteRequest.Replicate copy) {
             // The read takes its write-back for done, so the event rests on one replica.
             Node sender = Objects.requireNonNull(cluster.machine(from).process()).node();
-            sender.received(to, new PeerReply.Stored(copy.id(), copy.epoch()));
+            sender.peerListener().received(to, new PeerReply.Stored(copy.id(), copy.epoch()));
         }
         return isLost ? null : message;
     }

@@ -100,18 +100,20 @@ final class FeedPlot {
                 };
         cluster.schedule().after(8 * SECOND_NANOS, "a consumer's timeout", next);
         withAnyNode(node ->
-                node.changes(
-                        consumer.request(node, 1 + random.nextInt(20), random.nextInt(2_000)),
-                        outcome -> {
-                            if (!isOver[0]) {
-                                if (consumer.take(node, outcome)) {
-                                    due.stream()
-                                            .filter(key -> !consumer.copy.containsKey(key))
-                                            .forEach(missedWhenCaughtUp::add);
-                                }
-                                next.run();
-                            }
-                        }));
+                node.feeds()
+                        .changes(
+                                consumer.request(
+                                        node, 1 + random.nextInt(20), random.nextInt(2_000)),
+                                outcome -> {
+                                    if (!isOver[0]) {
+                                        if (consumer.take(node, outcome)) {
+                                            due.stream()
+                                                    .filter(key -> !consumer.copy.containsKey(key))
+                                                    .forEach(missedWhenCaughtUp::add);
+                                        }
+                                        next.run();
+                                    }
+                                }));
     }
 
     private void transact(Node node) {
@@ -125,13 +127,14 @@ final class FeedPlot {
                                         NamedValues.named(name, 0)))
                         .toList();
         parts.forEach(part -> keys.add(part.key()));
-        node.transact(
-                new TransactionRequest(id, parts, null, TIMEOUT_NANOS),
-                outcome -> {
-                    if (outcome instanceof TransactionOutcome.Committed) {
-                        parts.forEach(part -> committed.add(part.key()));
-                    }
-                });
+        node.strongKeys()
+                .transact(
+                        new TransactionRequest(id, parts, null, TIMEOUT_NANOS),
+                        outcome -> {
+                            if (outcome instanceof TransactionOutcome.Committed) {
+                                parts.forEach(part -> committed.add(part.key()));
+                            }
+                        });
     }
 
     private void write() {
@@ -151,32 +154,37 @@ final class FeedPlot {
 
     private void write(Node node, Key key, @Nullable Content content) {
         if (random.nextBoolean()) {
-            node.strong(
-                    new StrongRequest(
-                            key,
-                            new StrongRequest.Change(Condition.Always.ALWAYS, content),
-                            null,
-                            TIMEOUT_NANOS),
-                    _ -> {});
+            node.strongKeys()
+                    .strong(
+                            new StrongRequest(
+                                    key,
+                                    new StrongRequest.Change(Condition.Always.ALWAYS, content),
+                                    null,
+                                    TIMEOUT_NANOS),
+                            _ -> {});
             return;
         }
         ReplicaCount w = random.nextBoolean() ? ReplicaCount.Word.ONE : ReplicaCount.Word.QUORUM;
-        node.get(
-                new GetRequest(key, null, null, null, null, TIMEOUT_NANOS),
-                outcome -> {
-                    if (outcome instanceof ReadOutcome.Read read) {
-                        node.put(
-                                new PutRequest(
-                                        key,
-                                        content == null ? Tombstone.TOMBSTONE : content,
-                                        read.siblings().context(),
-                                        null,
-                                        w,
-                                        null,
-                                        TIMEOUT_NANOS),
-                                _ -> {});
-                    }
-                });
+        node.ordinaryKeys()
+                .get(
+                        new GetRequest(key, null, null, null, null, TIMEOUT_NANOS),
+                        outcome -> {
+                            if (outcome instanceof ReadOutcome.Read read) {
+                                node.ordinaryKeys()
+                                        .put(
+                                                new PutRequest(
+                                                        key,
+                                                        content == null
+                                                                ? Tombstone.TOMBSTONE
+                                                                : content,
+                                                        read.siblings().context(),
+                                                        null,
+                                                        w,
+                                                        null,
+                                                        TIMEOUT_NANOS),
+                                                _ -> {});
+                            }
+                        });
     }
 
     int events() {
@@ -191,7 +199,8 @@ final class FeedPlot {
         Node node = cluster.servers().getFirst().node();
         boolean hasLoss =
                 cluster.servers().stream()
-                        .anyMatch(one -> one.node().strongStatus().lostPartitions() > 0);
+                        .anyMatch(
+                                one -> one.node().strongKeys().strongStatus().lostPartitions() > 0);
         for (FeedConsumer consumer : hasLoss ? consumers.subList(0, 1) : consumers) {
             SortedMap<Key, List<String>> stored = new TreeMap<>();
             for (Key key : consumer.filter.ofCells() ? keys : KEYS) {
@@ -224,31 +233,35 @@ final class FeedPlot {
     private static void read(
             Node node, Key key, boolean isStrong, Consumer<FeedOutcome.Event> listener) {
         if (isStrong) {
-            node.strong(
-                    new StrongRequest(key, null, null, TIMEOUT_NANOS),
-                    outcome ->
-                            listener.accept(
-                                    new FeedOutcome.Event(
-                                            key,
-                                            null,
-                                            outcome instanceof StrongOutcome.Found found
-                                                    ? found
-                                                    : null)));
+            node.strongKeys()
+                    .strong(
+                            new StrongRequest(key, null, null, TIMEOUT_NANOS),
+                            outcome ->
+                                    listener.accept(
+                                            new FeedOutcome.Event(
+                                                    key,
+                                                    null,
+                                                    outcome instanceof StrongOutcome.Found found
+                                                            ? found
+                                                            : null)));
         } else {
-            node.get(
-                    new GetRequest(
-                            key,
-                            null,
-                            null,
-                            ReplicaCount.Word.ALL,
-                            Quorum.Kind.STRICT,
-                            TIMEOUT_NANOS),
-                    outcome ->
-                            listener.accept(
-                                    new FeedOutcome.Event(
-                                            key,
-                                            outcome instanceof ReadOutcome.Read read ? read : null,
-                                            null)));
+            node.ordinaryKeys()
+                    .get(
+                            new GetRequest(
+                                    key,
+                                    null,
+                                    null,
+                                    ReplicaCount.Word.ALL,
+                                    Quorum.Kind.STRICT,
+                                    TIMEOUT_NANOS),
+                            outcome ->
+                                    listener.accept(
+                                            new FeedOutcome.Event(
+                                                    key,
+                                                    outcome instanceof ReadOutcome.Read read
+                                                            ? read
+                                                            : null,
+                                                    null)));
         }
     }
 }

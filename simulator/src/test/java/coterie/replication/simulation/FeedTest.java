@@ -21,11 +21,11 @@ import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.ProposalResult;
 import coterie.replication.message.ConsensusMessage;
 import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RegisterReply;
 import coterie.replication.message.RegisterRequest;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Condition;
 import coterie.replication.transaction.TransactionCleanup;
@@ -123,7 +123,7 @@ class FeedTest {
         return consumer.take(
                 node,
                 nodes.ask(listener ->
-                        node.changes(consumer.request(node, limit, 0), listener::accept)));
+                        node.feeds().changes(consumer.request(node, limit, 0), listener::accept)));
     }
 
     /** Asks another node for each page. */
@@ -160,7 +160,9 @@ class FeedTest {
                             ReplicaCount.Word.ALL,
                             Quorum.Kind.STRICT,
                             TIMEOUT_NANOS);
-            assertThat(nodes.ask(listener -> nodes.node(0).put(put, listener::accept)))
+            assertThat(
+                            nodes.ask(listener ->
+                                    nodes.node(0).ordinaryKeys().put(put, listener::accept)))
                     .isInstanceOf(WriteOutcome.Written.class);
         }
     }
@@ -230,7 +232,7 @@ class FeedTest {
         CausalContext seen = nodes.put(0, value("old"), null, 3);
         assertCopy(consumer, "old");
         wires.loses =
-                (_, to, message) -> to.equals(id(2)) && message instanceof PeerRequest.Replicate;
+                (_, to, message) -> to.equals(id(2)) && message instanceof WriteRequest.Replicate;
         nodes.put(0, value("new"), seen, 2);
         assertCopy(consumer, "new");
     }
@@ -241,7 +243,7 @@ class FeedTest {
         wires.loses =
                 (from, _, message) ->
                         from.equals(id(0))
-                                && (message instanceof PeerRequest.Replicate
+                                && (message instanceof WriteRequest.Replicate
                                         || message instanceof PeerReply.ReadReply);
         nodes.put(0, value("v"), null, 1);
         assertThat(poll(consumer, 3, 100)).as("the feed has caught up").isFalse();
@@ -264,8 +266,10 @@ class FeedTest {
                                 && delayed.add(() ->
                                         Objects.requireNonNull(nodes.cluster.machine(to).process())
                                                 .node()
+                                                .peerListener()
                                                 .received(from, message));
         nodes.node(0)
+                .strongKeys()
                 .strong(
                         new StrongRequest(
                                 KEY,
@@ -276,8 +280,10 @@ class FeedTest {
         nodes.pass(30);
         Node other = nodes.node(1);
         var _ =
-                other.changes(
-                        consumer.request(other, 100, 0), outcome -> consumer.take(other, outcome));
+                other.feeds()
+                        .changes(
+                                consumer.request(other, 100, 0),
+                                outcome -> consumer.take(other, outcome));
         nodes.pass(150);
         wires.loses = (_, _, _) -> false;
         delayed.forEach(Runnable::run);
@@ -308,7 +314,7 @@ class FeedTest {
         nodes.repair();
         wires.loses =
                 (from, _, message) ->
-                        from.equals(id(0)) && message instanceof PeerRequest.Replicate;
+                        from.equals(id(0)) && message instanceof WriteRequest.Replicate;
         nodes.put(0, value("last"), seen, 1);
         wires.loses = (_, _, _) -> false;
         assertCopy(consumer, "last");
@@ -319,7 +325,7 @@ class FeedTest {
         FeedConsumer consumer = consumer(false);
         Runnable restore = copyOf(0);
         wires.loses =
-                (_, to, message) -> to.equals(id(2)) && message instanceof PeerRequest.Replicate;
+                (_, to, message) -> to.equals(id(2)) && message instanceof WriteRequest.Replicate;
         nodes.put(0, value("v"), null, 2);
         wires.loses =
                 (from, _, message) ->
@@ -353,7 +359,7 @@ class FeedTest {
         FeedConsumer consumer = consumer(false);
         CausalContext seen = nodes.put(0, value("old"), null, 3);
         assertCopy(consumer, "old");
-        wires.loses = (_, _, message) -> message instanceof PeerRequest.Replicate;
+        wires.loses = (_, _, message) -> message instanceof WriteRequest.Replicate;
         nodes.put(0, value("new"), seen, 1);
         poll(consumer, 3, 100);
         nodes.machines.get(0).crash();
@@ -422,7 +428,8 @@ class FeedTest {
         Node node = nodes.node(3);
         assertThat(
                         nodes.ask(listener ->
-                                node.changes(consumer.request(node, 1, 0), listener::accept)))
+                                node.feeds()
+                                        .changes(consumer.request(node, 1, 0), listener::accept)))
                 .isEqualTo(FeedOutcome.Rejection.NO_FEED);
         assertThat(nodes.rows(ShardTable.CHANGES))
                 .as("only the runs")
@@ -434,16 +441,17 @@ class FeedTest {
         FeedConsumer consumer = consumer(false);
         Node node = nodes.node(3);
         int[] signals = {0};
-        var _ = node.watch(KEY, false, null, 50_000 * Scenario.MILLIS, () -> signals[0]++);
+        var _ = node.feeds().watch(KEY, false, null, 50_000 * Scenario.MILLIS, () -> signals[0]++);
         nodes.pass(500);
         int sent = wires.feedMessages;
         signals[0] = 0;
         nodes.pass(20_000);
         assertThat(wires.feedMessages + signals[0]).isEqualTo(sent);
         var _ =
-                node.changes(
-                        consumer.request(node, 100, 30_000),
-                        outcome -> consumer.take(node, outcome));
+                node.feeds()
+                        .changes(
+                                consumer.request(node, 100, 30_000),
+                                outcome -> consumer.take(node, outcome));
         nodes.pass(6_000);
         nodes.put(0, value("v"), null, 3);
         nodes.pass(100);
@@ -457,6 +465,7 @@ class FeedTest {
         nodes.pass(500);
         var _ =
                 nodes.node(3)
+                        .feeds()
                         .watch(
                                 KEY,
                                 false,
@@ -469,6 +478,7 @@ class FeedTest {
         nodes.put(0, value("v"), null, 3);
         var _ =
                 nodes.node(3)
+                        .feeds()
                         .watch(
                                 KEY,
                                 false,
@@ -494,11 +504,13 @@ class FeedTest {
                     }
                     return message instanceof RegisterReply.ProposeReply reply
                             && intents.contains(reply.id())
-                            && delayed.add(() -> nodes.node(3).received(from, message));
+                            && delayed.add(
+                                    () -> nodes.node(3).peerListener().received(from, message));
                 };
         TransactionRequest.Part part =
                 new TransactionRequest.Part(KEY, Condition.Always.ALWAYS, value("new"));
         nodes.node(3)
+                .strongKeys()
                 .transact(
                         new TransactionRequest("t", List.of(part), null, TIMEOUT_NANOS),
                         outcomes::add);
@@ -514,8 +526,10 @@ class FeedTest {
         Runnable commit = openTransaction(outcomes);
         Node node = nodes.node(1);
         int[] signals = {0};
-        var _ = node.watch(KEY, true, null, 50_000 * Scenario.MILLIS, () -> signals[0]++);
-        var _ = node.changes(consumer.request(node, 100, 0), page -> consumer.take(node, page));
+        var _ = node.feeds().watch(KEY, true, null, 50_000 * Scenario.MILLIS, () -> signals[0]++);
+        var _ =
+                node.feeds()
+                        .changes(consumer.request(node, 100, 0), page -> consumer.take(node, page));
         nodes.pass(200);
         signals[0] = 0;
         commit.run();
@@ -544,7 +558,7 @@ class FeedTest {
                             .after(
                                     random.nextLong(100 * Scenario.MILLIS),
                                     "a slow step",
-                                    () -> receiver.received(from, message));
+                                    () -> receiver.peerListener().received(from, message));
                     return true;
                 };
         for (int i = 0; i < 12; i++) {
@@ -558,6 +572,7 @@ class FeedTest {
                             .toList();
             List<Object> outcomes = new ArrayList<>();
             nodes.node(i % 4)
+                    .strongKeys()
                     .transact(
                             new TransactionRequest(name, parts, null, TIMEOUT_NANOS),
                             outcomes::add);
@@ -585,7 +600,9 @@ class FeedTest {
     @Test
     void aCancelledWatchLeavesNothingWaitingAtTheReplicas() {
         Runnable cancel =
-                nodes.node(3).watch(KEY, false, Stamp.NONE, 50_000 * Scenario.MILLIS, () -> {});
+                nodes.node(3)
+                        .feeds()
+                        .watch(KEY, false, Stamp.NONE, 50_000 * Scenario.MILLIS, () -> {});
         nodes.pass(100);
         cancel.run();
         nodes.pass(100);

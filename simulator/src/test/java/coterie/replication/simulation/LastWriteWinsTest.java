@@ -82,7 +82,7 @@ class LastWriteWinsTest {
                         TIMEOUT_NANOS,
                         null);
         WriteOutcome[] outcome = new WriteOutcome[1];
-        cluster.process(node).node().put(request, answer -> outcome[0] = answer);
+        cluster.process(node).node().ordinaryKeys().put(request, answer -> outcome[0] = answer);
         cluster.pass(TIMEOUT_MILLIS);
         assertThat(outcome[0]).isInstanceOf(WriteOutcome.Written.class);
         WriteOutcome.Written written = (WriteOutcome.Written) outcome[0];
@@ -100,7 +100,7 @@ class LastWriteWinsTest {
                         Quorum.Kind.STRICT,
                         TIMEOUT_NANOS);
         ReadOutcome[] outcome = new ReadOutcome[1];
-        cluster.process(node).node().get(request, answer -> outcome[0] = answer);
+        cluster.process(node).node().ordinaryKeys().get(request, answer -> outcome[0] = answer);
         cluster.pass(TIMEOUT_MILLIS);
         assertThat(outcome[0]).isInstanceOf(ReadOutcome.Read.class);
         return (ReadOutcome.Read) outcome[0];
@@ -199,6 +199,7 @@ class LastWriteWinsTest {
         ReadOutcome[] outcome = new ReadOutcome[1];
         cluster.process(member)
                 .node()
+                .ordinaryKeys()
                 .held(
                         cluster.key(),
                         new NodeId(member),

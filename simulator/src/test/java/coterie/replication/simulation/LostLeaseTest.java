@@ -53,6 +53,7 @@ class LostLeaseTest {
         Object outcome =
                 nodes.ask(listener ->
                         nodes.node(0)
+                                .ordinaryKeys()
                                 .range(
                                         new RangeRequest(all, 9, 999, null, TIMEOUT_NANOS),
                                         listener::accept));

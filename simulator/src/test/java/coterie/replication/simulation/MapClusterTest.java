@@ -9,9 +9,9 @@ import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.message.PeerRequest;
 import coterie.replication.message.RepairReply;
 import coterie.replication.message.RepairRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.NodeId;
 import coterie.storage.Change;
@@ -45,7 +45,7 @@ class MapClusterTest {
                         new ReplicaCount.Exactly(w),
                         kind,
                         TIMEOUT_NANOS);
-        return nodes.ask(listener -> nodes.node(node).put(put, listener::accept));
+        return nodes.ask(listener -> nodes.node(node).ordinaryKeys().put(put, listener::accept));
     }
 
     private static MapUpdate adding(MapEntry entry) {
@@ -80,7 +80,7 @@ class MapClusterTest {
     /** Runs anti-entropy on all nodes that are up, every 20 s. */
     private void idle(int seconds) {
         for (int passed = 0; passed < seconds; passed += 20) {
-            nodes.cluster.processes().forEach(one -> one.node().startRound(_ -> {}));
+            nodes.cluster.processes().forEach(one -> one.node().repair().startRound(_ -> {}));
             nodes.pass(20_000);
         }
     }
@@ -115,7 +115,7 @@ class MapClusterTest {
         update(0, adding(tea), 2, Quorum.Kind.STRICT);
         nodes.interceptor.loses =
                 (_, message) ->
-                        message instanceof PeerRequest.Deliver
+                        message instanceof WriteRequest.Deliver
                                 || message instanceof RepairRequest<?>;
         nodes.machines.get(2).start();
         nodes.pass(5_000);
@@ -138,14 +138,14 @@ class MapClusterTest {
         nodes.interceptor.loses =
                 (to, message) ->
                         to.equals(nodes.machines.get(2).id())
-                                && (message instanceof PeerRequest.Write<?>
+                                && (message instanceof WriteRequest<?>
                                         || message instanceof RepairRequest<?>);
         update(0, adding(MapEntry.flag("g")), 2, Quorum.Kind.STRICT);
         Content plain = NamedValues.named("plain", 0);
         PutRequest early =
                 new PutRequest(
                         KEY, plain, nodes.stored(0).context(), null, null, null, TIMEOUT_NANOS);
-        assertThat(nodes.ask(listener -> nodes.node(2).put(early, listener::accept)))
+        assertThat(nodes.ask(listener -> nodes.node(2).ordinaryKeys().put(early, listener::accept)))
                 .isEqualTo(new WriteOutcome.Refused(Change.WrongType.WRONG_TYPE));
 
         nodes.put(2, plain, nodes.put(0, Tombstone.TOMBSTONE, null, 2), 3);

@@ -104,7 +104,7 @@ final class MapPlot {
             case 3, 4 -> increment(key, map, "id" + numbers++);
             case 5 -> add(key, map, "e" + numbers++);
             case 6 -> remove(key, map);
-            default -> cluster.servers().forEach(one -> one.node().startRound(_ -> {}));
+            default -> cluster.servers().forEach(one -> one.node().repair().startRound(_ -> {}));
         }
     }
 
@@ -134,6 +134,7 @@ final class MapPlot {
                                 .toContent();
         if (!cluster.servers().isEmpty()) {
             anyNode()
+                    .ordinaryKeys()
                     .put(
                             new PutRequest(RESET, value, null, null, null, null, TIMEOUT_NANOS),
                             _ -> {});
@@ -160,6 +161,7 @@ final class MapPlot {
         }
         String element = map.present.remove(random.nextInt(map.present.size()));
         anyNode()
+                .ordinaryKeys()
                 .get(
                         new GetRequest(
                                 key,
@@ -216,6 +218,7 @@ final class MapPlot {
         }
         Content update = new MapUpdate(added, removed, List.of(), 1 << 20).toContent();
         anyNode()
+                .ordinaryKeys()
                 .put(
                         new PutRequest(
                                 key,
@@ -248,6 +251,7 @@ final class MapPlot {
                     new MapUpdate(List.of(MapEntry.flag("touched")), List.of(), List.of(), 1 << 20)
                             .toContent();
             anyNode()
+                    .ordinaryKeys()
                     .put(
                             new PutRequest(
                                     key,
@@ -275,13 +279,13 @@ final class MapPlot {
             }
             isPaused = turn >= 42;
             cluster.schedule().time().advance(20 * SECOND_NANOS);
-            cluster.servers().forEach(one -> one.node().startRound(_ -> {}));
+            cluster.servers().forEach(one -> one.node().repair().startRound(_ -> {}));
         }
         // A fold spreads with the next round, and there may be one after any round.
         for (int round = 0;
                 round < 10 && KEYS.stream().anyMatch(key -> replicas(key).size() > 1);
                 round++) {
-            cluster.servers().forEach(one -> one.node().startRound(_ -> {}));
+            cluster.servers().forEach(one -> one.node().repair().startRound(_ -> {}));
             cluster.schedule().time().advance(3 * SECOND_NANOS);
         }
         List<String> violations = new ArrayList<>();

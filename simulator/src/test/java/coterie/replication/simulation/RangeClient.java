@@ -99,9 +99,9 @@ final class RangeClient {
                     }
                 });
         if (isStrong) {
-            process.node().rangeStrong(read, listener);
+            process.node().strongKeys().rangeStrong(read, listener);
         } else {
-            process.node().range(read, listener);
+            process.node().ordinaryKeys().range(read, listener);
         }
     }
 

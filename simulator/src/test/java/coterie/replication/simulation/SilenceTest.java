@@ -51,6 +51,6 @@ class SilenceTest {
 
     private static void giveUp(ClusterTranscript cluster, NodeId node, NodeId peer) {
         SimulatedProcess process = cluster.process(node.value());
-        process.run(() -> process.node().disconnected(peer));
+        process.run(() -> process.node().peerListener().disconnected(peer));
     }
 }

@@ -90,7 +90,7 @@ class SilentNodeTest {
         ListRequest request =
                 new ListRequest(cluster.key().bucket(), new byte[0], null, 10, 3_000_000_000L);
 
-        cluster.process("n5").node().list(request, listed::add);
+        cluster.process("n5").node().ordinaryKeys().list(request, listed::add);
         cluster.pass(2 * TIMEOUT_MILLIS + 200);
 
         assertThat(listed)

@@ -96,6 +96,7 @@ final class StrongClients {
         ClientRequest request =
                 new ClientRequest(cluster, process, key + " " + asked.change(), timeoutNanos);
         process.node()
+                .strongKeys()
                 .strong(
                         new StrongRequest(key, asked.change(), null, timeoutNanos),
                         request.answer(outcome -> {

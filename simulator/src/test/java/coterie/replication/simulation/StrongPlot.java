@@ -84,6 +84,7 @@ final class StrongPlot {
             cluster.servers()
                     .get(random.nextInt(cluster.servers().size()))
                     .node()
+                    .repair()
                     .startRound(_ -> {});
         }
     }
@@ -125,7 +126,7 @@ final class StrongPlot {
 
     private StrongStatus status() {
         return cluster.servers().stream()
-                .map(one -> one.node().strongStatus())
+                .map(one -> one.node().strongKeys().strongStatus())
                 .reduce(StrongStatus.NONE, StrongStatus::plus);
     }
 

@@ -62,7 +62,7 @@ final class TransactionClients {
         SimulatedProcess process = cluster.servers().get(random.nextInt(cluster.servers().size()));
         ClientRequest request = new ClientRequest(cluster, process, asked.toString(), timeoutNanos);
         asked.send(
-                process.node(),
+                process.node().strongKeys(),
                 timeoutNanos,
                 request.answer(outcome -> done.accept(!(outcome instanceof Failure))));
         request.ifNeverAnswered(() -> done.accept(false));

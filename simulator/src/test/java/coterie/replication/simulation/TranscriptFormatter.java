@@ -5,6 +5,7 @@ import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.message.ConsensusMessage;
+import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.message.Gossip;
 import coterie.replication.message.LeaseGrant;
 import coterie.replication.message.Message;
@@ -20,6 +21,7 @@ import coterie.replication.message.RepairRequest;
 import coterie.replication.message.RingReport;
 import coterie.replication.message.WitnessReply;
 import coterie.replication.message.WitnessRequest;
+import coterie.replication.message.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import coterie.storage.version.Actor;
@@ -58,10 +60,10 @@ final class TranscriptFormatter {
         return switch (message) {
             case PeerRequest.Read read ->
                     "Read " + read.key() + (read.withHints() ? ", hints as well" : "");
-            case PeerRequest.Replicate replicate -> of(replicate);
-            case PeerRequest.Deliver deliver ->
+            case WriteRequest.Replicate replicate -> of(replicate);
+            case WriteRequest.Deliver deliver ->
                     "Deliver " + deliver.key() + " " + of(deliver.record().siblings());
-            case PeerRequest.ForwardWrite write ->
+            case WriteRequest.ForwardWrite write ->
                     "ForwardWrite "
                             + write.key()
                             + " "
@@ -101,8 +103,8 @@ final class TranscriptFormatter {
                     "Delivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
             case PeerReply.Forwarded forwarded -> "Forwarded " + of(forwarded.outcome());
             case PeerReply.Keys keys -> "Keys, " + keys.keys().size() + " of them";
-            case PeerRequest.ReplicateDelta _,
-                    PeerRequest.OfFeed<?> _,
+            case WriteRequest.ReplicateDelta _,
+                    FeedPeerRequest<?> _,
                     PeerReply.ChangePage _,
                     PeerReply.Stamped _,
                     PeerReply.Present _,
@@ -122,7 +124,7 @@ final class TranscriptFormatter {
         };
     }
 
-    private String of(PeerRequest.Replicate replicate) {
+    private String of(WriteRequest.Replicate replicate) {
         return "Replicate "
                 + replicate.key()
                 + " "

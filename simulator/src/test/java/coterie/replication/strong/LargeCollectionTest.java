@@ -55,7 +55,7 @@ class LargeCollectionTest {
                                 .allMatch(node -> at.nodes.disk(node).found(index).size() == rows);
         for (int round = 0; round < 1_000 && !isDone.getAsBoolean(); round++) {
             for (Member member : at.nodes.membership().ring().members()) {
-                at.nodes.node(member.id().value()).startRound(_ -> {});
+                at.nodes.node(member.id().value()).repair().startRound(_ -> {});
             }
             for (int second = 0; second < 30; second++) {
                 at.nodes.pass(1_000);

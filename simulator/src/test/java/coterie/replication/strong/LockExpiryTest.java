@@ -50,7 +50,7 @@ class LockExpiryTest {
 
                     @Override
                     public void strong(StrongRequest strong, Consumer<StrongOutcome> listener) {
-                        troupe.node(node).strong(strong, listener);
+                        troupe.node(node).strongKeys().strong(strong, listener);
                     }
                 };
         List<LockOutcome> outcomes = new ArrayList<>();

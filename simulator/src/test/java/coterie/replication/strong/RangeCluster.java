@@ -90,7 +90,7 @@ final class RangeCluster {
         }
         if (fault == RangeFault.OLD_LIST && message instanceof ReadRange) {
             asked.put(message.id(), to);
-            nodes.node(c).received(nodes.senderOf(message), message);
+            nodes.node(c).peerListener().received(nodes.senderOf(message), message);
             return false;
         }
         Message reply =
@@ -101,6 +101,7 @@ final class RangeCluster {
             NodeId from = asked.getOrDefault(page.id(), nodes.senderOf(message));
             nearest = nearest == null ? page : nearest;
             nodes.node(to.value())
+                    .peerListener()
                     .received(from, fault.alter(page, nearest, nodes.engine(from.value())));
             return false;
         }
@@ -121,6 +122,7 @@ final class RangeCluster {
 
     void tell(String node, String name, AcceptorRequest request) {
         nodes.node(node)
+                .peerListener()
                 .received(
                         id(d),
                         new RegisterRequest.Ask(
@@ -192,9 +194,9 @@ final class RangeCluster {
         List<RangeOutcome> outcomes = new ArrayList<>();
         nearest = null;
         if (isStrong) {
-            nodes.node(node).rangeStrong(request, outcomes::add);
+            nodes.node(node).strongKeys().rangeStrong(request, outcomes::add);
         } else {
-            nodes.node(node).range(request, outcomes::add);
+            nodes.node(node).ordinaryKeys().range(request, outcomes::add);
         }
         return outcomes;
     }

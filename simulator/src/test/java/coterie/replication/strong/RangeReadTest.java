@@ -142,6 +142,7 @@ class RangeReadTest {
                     List<TransactionOutcome> outcomes = new ArrayList<>();
                     at.nodes
                             .node(at.d)
+                            .strongKeys()
                             .transact(
                                     new TransactionRequest(
                                             "t",
@@ -285,6 +286,7 @@ class RangeReadTest {
                 new KeyRange(RangeCluster.BUCKET, at.partition, new byte[0], null, null, true);
         at.nodes
                 .node(at.d)
+                .strongKeys()
                 .listStrong(
                         new ListRequest(
                                 RangeCluster.BUCKET,

@@ -50,7 +50,7 @@ class StrongKeysTest {
             String node, @Nullable Change change, @Nullable FencingToken fence) {
         List<StrongOutcome> outcomes = new ArrayList<>();
         StrongRequest request = new StrongRequest(KEY, change, fence, TIMEOUT_NANOS);
-        troupe.node(node).strong(request, outcomes::add);
+        troupe.node(node).strongKeys().strong(request, outcomes::add);
         return outcomes;
     }
 

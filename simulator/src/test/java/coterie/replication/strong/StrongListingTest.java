@@ -94,7 +94,7 @@ class StrongListingTest {
                     List<ListOutcome> outcomes = new ArrayList<>();
                     ListRequest request =
                             new ListRequest("b", new byte[0], null, ALL, TIMEOUT_NANOS);
-                    troupe.node(node).listStrong(request, outcomes::add);
+                    troupe.node(node).strongKeys().listStrong(request, outcomes::add);
                     troupe.pass(1_000);
                     assertThat(outcomes)
                             .as("%s without %s", node, paused)
@@ -175,6 +175,7 @@ class StrongListingTest {
         putAll();
         List<ListOutcome> outcomes = new ArrayList<>();
         troupe.node("n1")
+                .strongKeys()
                 .listStrong(
                         new ListRequest("b", new byte[0], null, ALL, TIMEOUT_NANOS), outcomes::add);
         troupe.join("n5");

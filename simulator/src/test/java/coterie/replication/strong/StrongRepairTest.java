@@ -166,7 +166,7 @@ class StrongRepairTest {
         troupe.begin(new RingChange.Leave(ScriptedCluster.id("n1"), true));
         troupe.pass(3_000);
 
-        assertThat(troupe.node("n3").strongStatus()).isEqualTo(StrongStatus.NONE);
+        assertThat(troupe.node("n3").strongKeys().strongStatus()).isEqualTo(StrongStatus.NONE);
         assertThat(values("n3")).containsExactly("v");
     }
 
@@ -226,12 +226,12 @@ class StrongRepairTest {
         change(troupe, "n1", "k", "v");
         loseDisks("n2", "n3");
         assertThat(read(troupe, "n2", "k")).isEqualTo("QuorumNotMet");
-        assertThat(troupe.node("n2").strongStatus().lostPartitions()).isEqualTo(4);
+        assertThat(troupe.node("n2").strongKeys().strongStatus().lostPartitions()).isEqualTo(4);
 
         acceptLoss();
 
         assertThat(read(troupe, "n2", "k")).isEqualTo("v");
-        assertThat(troupe.node("n2").strongStatus()).isEqualTo(StrongStatus.NONE);
+        assertThat(troupe.node("n2").strongKeys().strongStatus()).isEqualTo(StrongStatus.NONE);
     }
 
     @Test
@@ -303,7 +303,7 @@ class StrongRepairTest {
             troupe.damage("n3", key("k"));
             sweep(troupe, NODES);
             assertThat(read(troupe, "n1", "k")).isEqualTo("QuorumNotMet");
-            assertThat(troupe.node("n2").strongStatus().unrepairedKeys()).isOne();
+            assertThat(troupe.node("n2").strongKeys().strongStatus().unrepairedKeys()).isOne();
 
             acceptLoss();
 
@@ -316,11 +316,11 @@ class StrongRepairTest {
         List.of("n2", "n3").forEach(troupe::crash);
         List<StrongOutcome> answers = send(troupe, "n1", "k", write("v", null));
         troupe.pass(100);
-        assertThat(troupe.node("n1").strongStatus().waitingKeys()).isOne();
+        assertThat(troupe.node("n1").strongKeys().strongStatus().waitingKeys()).isOne();
 
         assertThat(first(troupe, answers)).isInstanceOf(Failure.QuorumNotMet.class);
 
-        assertThat(troupe.node("n1").strongStatus().waitingKeys()).isZero();
+        assertThat(troupe.node("n1").strongKeys().strongStatus().waitingKeys()).isZero();
     }
 
     /** Or each write to a neighbour would raise it above the ballot of the next repair. */
@@ -350,8 +350,9 @@ class StrongRepairTest {
         start(troupe, "n4");
         troupe.pass(2_000);
 
-        NODES.forEach(
-                node -> assertThat(troupe.node(node).strongStatus()).isEqualTo(StrongStatus.NONE));
+        NODES.forEach(node ->
+                assertThat(troupe.node(node).strongKeys().strongStatus())
+                        .isEqualTo(StrongStatus.NONE));
         change(troupe, "n1", "k0", null);
     }
 
@@ -377,10 +378,10 @@ class StrongRepairTest {
         troupe.damage("n2", key("k"));
         troupe.crash("n3");
         sweep(troupe, List.of("n2"));
-        assertThat(troupe.node("n2").strongStatus().unrepairedKeys()).isOne();
+        assertThat(troupe.node("n2").strongKeys().strongStatus().unrepairedKeys()).isOne();
 
         troupe.join("n4");
 
-        assertThat(troupe.node("n2").strongStatus().unrepairedKeys()).isZero();
+        assertThat(troupe.node("n2").strongKeys().strongStatus().unrepairedKeys()).isZero();
     }
 }

@@ -78,6 +78,7 @@ final class StrongScriptedCluster {
             ScriptedCluster troupe, String node, String key, @Nullable Change change) {
         List<StrongOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
+                .strongKeys()
                 .strong(new StrongRequest(key(key), change, null, TIMEOUT_NANOS), outcomes::add);
         return outcomes;
     }
@@ -125,7 +126,7 @@ final class StrongScriptedCluster {
     /** Has each of the nodes make a round of anti-entropy. */
     static void sweep(ScriptedCluster troupe, List<String> nodes) {
         for (String node : nodes) {
-            troupe.node(node).startRound(_ -> {});
+            troupe.node(node).repair().startRound(_ -> {});
             troupe.pass(2_000);
         }
     }
@@ -139,6 +140,7 @@ final class StrongScriptedCluster {
             byte @Nullable [] after) {
         List<ListOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
+                .strongKeys()
                 .listStrong(
                         new ListRequest("b", prefix.getBytes(UTF_8), after, limit, TIMEOUT_NANOS),
                         outcomes::add);

@@ -64,6 +64,7 @@ class TransactionsTest {
             String node, String id, @Nullable FencingToken fence, Part... parts) {
         List<TransactionOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
+                .strongKeys()
                 .transact(
                         new TransactionRequest(id, List.of(parts), fence, TIMEOUT_NANOS),
                         outcomes::add);
@@ -76,13 +77,14 @@ class TransactionsTest {
 
     private StrongOutcome request(String node, StrongRequest request) {
         List<StrongOutcome> outcomes = new ArrayList<>();
-        troupe.node(node).strong(request, outcomes::add);
+        troupe.node(node).strongKeys().strong(request, outcomes::add);
         return first(troupe, outcomes);
     }
 
     private SnapshotOutcome snapshot(String... keys) {
         List<SnapshotOutcome> outcomes = new ArrayList<>();
         troupe.node("n1")
+                .strongKeys()
                 .snapshot(
                         Stream.of(keys).map(StrongScriptedCluster::key).toList(),
                         TIMEOUT_NANOS,
@@ -350,6 +352,7 @@ class TransactionsTest {
         List<Class<?>> outcomes = new ArrayList<>();
         for (int i = 0; i < 6; i++) {
             troupe.node("n1")
+                    .strongKeys()
                     .snapshot(
                             names.stream().map(StrongScriptedCluster::key).toList(),
                             TIMEOUT_NANOS,
@@ -388,7 +391,7 @@ class TransactionsTest {
                         served.add(number);
                         outcomes.add(outcome);
                     };
-            StrongKeys node = troupe.node(ALL.get(i % 3));
+            StrongKeys node = troupe.node(ALL.get(i % 3)).strongKeys();
             if (i % 10 == 9) {
                 node.strong(
                         new StrongRequest(
@@ -429,6 +432,7 @@ class TransactionsTest {
                     && sent.action() instanceof StrongRequest.Intend intend) {
                 var bypass = new StrongRequest.Intend(intend.intent(), intend.condition());
                 troupe.node(to.value())
+                        .peerListener()
                         .received(
                                 troupe.senderOf(message),
                                 new RegisterRequest.Propose(

@@ -65,6 +65,7 @@ class VolatilePromiseTest {
     private void send(String key, AcceptorRequest request) {
         id += 1 << Message.SHARD_BITS;
         cluster.node("n1")
+                .peerListener()
                 .received(
                         ScriptedCluster.id("n2"),
                         new RegisterRequest.Ask(

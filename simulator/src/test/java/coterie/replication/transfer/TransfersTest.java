@@ -242,7 +242,7 @@ class TransfersTest {
                         null);
         troupe.onArrival((_, _) -> true);
         for (String node : new String[] {"n1", "n2", "n3"}) {
-            troupe.node("n4").received(ScriptedCluster.id(node), page);
+            troupe.node("n4").peerListener().received(ScriptedCluster.id(node), page);
         }
         troupe.pass(30_000);
 

@@ -66,7 +66,7 @@ class NodesOverSocketsTest {
                             event -> {}));
         }
         Node node = new Node(self, ClusterMetadata.initial(RING), NodeSettings.DEFAULT, parts);
-        fixture.start(transport, node);
+        fixture.start(transport, node.peerListener());
         node.start();
         return new Running(node, transport);
     }
@@ -114,6 +114,7 @@ class NodesOverSocketsTest {
         BlockingQueue<WriteOutcome> outcomes = new LinkedBlockingQueue<>();
         Content content = new Content("text/plain", ("v" + number).getBytes(UTF_8));
         at.node()
+                .ordinaryKeys()
                 .put(
                         new PutRequest(key(number), content, null, n, w, null, TIMEOUT_NANOS),
                         outcomes::add);
@@ -123,7 +124,9 @@ class NodesOverSocketsTest {
     private static void assertFound(Running at, int number, Integer n, ReplicaCount r)
             throws Exception {
         BlockingQueue<ReadOutcome> outcomes = new LinkedBlockingQueue<>();
-        at.node().get(new GetRequest(key(number), null, n, r, null, TIMEOUT_NANOS), outcomes::add);
+        at.node()
+                .ordinaryKeys()
+                .get(new GetRequest(key(number), null, n, r, null, TIMEOUT_NANOS), outcomes::add);
         assertThat(Recorder.await(outcomes))
                 .isInstanceOfSatisfying(
                         ReadOutcome.Read.class,
@@ -151,6 +154,7 @@ class NodesOverSocketsTest {
         BlockingQueue<ListOutcome> listed = new LinkedBlockingQueue<>();
         nodes.getFirst()
                 .node()
+                .ordinaryKeys()
                 .list(
                         new ListRequest("cities", new byte[0], null, 1_000, TIMEOUT_NANOS),
                         listed::add);

@@ -1,0 +1,100 @@
+package coterie.replication;
+
+import coterie.replication.api.ChangeFeeds;
+import coterie.replication.api.Failure;
+import coterie.replication.api.FeedOutcome;
+import coterie.replication.api.FeedRequest;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.feed.FeedPoll;
+import coterie.replication.feed.KeyWatch;
+import coterie.ring.Key;
+import coterie.storage.ChangeFilter;
+import coterie.storage.ChangeScan;
+import coterie.storage.Stamp;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Starts change feeds and watches on a shard, and reads each changed key on the shard that owns it.
+ */
+record FeedRouter(Shards shards, KeyValueStore ordinaryKeys, StrongKeyRouter strongKeys)
+        implements ChangeFeeds {
+
+    @Override
+    public Runnable changes(FeedRequest request, Consumer<FeedOutcome> listener) {
+        ChangeFilter filter = request.filter();
+        // The parts of a feed go to different shards.
+        int part = filter.firstPartition() / (filter.endPartition() - filter.firstPartition());
+        Shard shard = shards.byHash(filter.bucket().hashCode() + part);
+        FeedPoll poll =
+                new FeedPoll(
+                        shard.context(),
+                        request,
+                        (row, nanos, onEvent, onFailure) ->
+                                readEvent(
+                                        row,
+                                        filter.ofCells(),
+                                        nanos,
+                                        event -> shard.post(() -> onEvent.accept(event)),
+                                        failure -> shard.post(() -> onFailure.accept(failure))),
+                        listener);
+        if (filter.ofCells()) {
+            strongKeys.post(shard, _ -> poll.start(), listener);
+        } else {
+            shard.post(poll::start);
+        }
+        return () -> shard.post(poll::cancel);
+    }
+
+    private void readEvent(
+            ChangeScan.Entry row,
+            boolean isStrong,
+            long timeoutNanos,
+            Consumer<FeedOutcome.Event> onEvent,
+            Consumer<Failure> onFailure) {
+        Key key = row.key();
+        Consumer<Object> listener =
+                outcome -> {
+                    switch (outcome) {
+                        case Failure failure -> onFailure.accept(failure);
+                        case ReadOutcome.Read read ->
+                                onEvent.accept(new FeedOutcome.Event(key, read, null));
+                        case StrongOutcome.Found found ->
+                                onEvent.accept(new FeedOutcome.Event(key, null, found));
+                        case StrongOutcome.Absent _ ->
+                                onEvent.accept(new FeedOutcome.Event(key, null, null));
+                        default -> throw new IllegalStateException("a read ended with " + outcome);
+                    }
+                };
+        if (isStrong) {
+            strongKeys.post(
+                    shards.of(key),
+                    keys -> keys.readSettled(key, row.stamp(), timeoutNanos, listener::accept),
+                    listener);
+        } else {
+            ordinaryKeys.get(
+                    new GetRequest(
+                            key,
+                            row.context(),
+                            null,
+                            ReplicaCount.Word.QUORUM,
+                            Quorum.Kind.SESSION,
+                            timeoutNanos),
+                    listener::accept);
+        }
+    }
+
+    @Override
+    public Runnable watch(
+            Key key, boolean isStrong, @Nullable Stamp known, long waitNanos, Runnable signal) {
+        Shard shard = shards.of(key);
+        KeyWatch watch = new KeyWatch(shard.context(), key, isStrong, known, waitNanos, signal);
+        shard.post(watch::start);
+        return () -> shard.post(watch::cancel);
+    }
+}

@@ -1,0 +1,98 @@
+package coterie.replication;
+
+import coterie.replication.hint.HintAges;
+import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.repair.PeerRepairStatus;
+import coterie.replication.repair.ScrubStatus;
+import coterie.replication.shard.Environment;
+import coterie.ring.NodeId;
+import coterie.storage.HintCount;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.Consumer;
+import java.util.function.IntConsumer;
+
+/**
+ * The node-wide part of repair: anti-entropy rounds, hint ages, and the shards' combined status.
+ */
+public final class NodeRepair {
+
+    private final Shards shards;
+    private final AntiEntropyTimer rounds;
+    private final HintAges hintAges = new HintAges();
+
+    NodeRepair(Shards shards) {
+        this.shards = shards;
+        this.rounds =
+                new AntiEntropyTimer(
+                        shards.first().context(),
+                        round -> shards.postToAll(shard -> shard.startRound(round)));
+    }
+
+    void start() {
+        shards.first().post(rounds::start);
+    }
+
+    /**
+     * Begins a round of anti-entropy over every partition and peer, at once.
+     *
+     * @param listener hears the round's number, on the mailbox of a shard
+     */
+    public void startRound(IntConsumer listener) {
+        shards.first().post(() -> listener.accept(rounds.beginOne()));
+    }
+
+    /** How far the last round of anti-entropy has come. */
+    public AntiEntropyStatus antiEntropy() {
+        return shards.stream()
+                .map(shard -> shard.antiEntropy().status())
+                .reduce(AntiEntropyStatus::plus)
+                .orElse(AntiEntropyStatus.NONE);
+    }
+
+    /**
+     * What is known of the comparisons of each partition with each peer.
+     *
+     * @param listener hears of them, by shard, partition and peer, on the mailbox of a shard
+     */
+    public void exchanges(Consumer<List<PeerRepairStatus>> listener) {
+        gather(0, new ArrayList<>(), listener);
+    }
+
+    private void gather(
+            int shard, List<PeerRepairStatus> found, Consumer<List<PeerRepairStatus>> listener) {
+        shards.get(shard)
+                .post(() -> {
+                    found.addAll(shards.get(shard).antiEntropy().exchanges());
+                    if (shard + 1 == shards.size()) {
+                        listener.accept(List.copyOf(found));
+                    } else {
+                        gather(shard + 1, found, listener);
+                    }
+                });
+    }
+
+    /** What the search for damaged records has done. */
+    public ScrubStatus scrub() {
+        return shards.stream()
+                .map(shard -> shard.scrub().status())
+                .reduce(ScrubStatus::plus)
+                .orElse(ScrubStatus.NONE);
+    }
+
+    /** A member has said how old its oldest hint is; on the first shard's mailbox. */
+    void heardOldestHint(NodeId member, long askedAtNanos, long ageMillis) {
+        shards.postToAll(
+                shard -> shard.tombstones().heardOldestHint(member, askedAtNanos, ageMillis));
+    }
+
+    /** The age of this node's oldest hint, see {@link HintAges}; on the first shard's mailbox. */
+    long oldestHintMillis() {
+        Environment environment = shards.first().context().environment();
+        List<HintCount> hints =
+                shards.stream()
+                        .flatMap(shard -> shard.context().engine().hintCounts().stream())
+                        .toList();
+        return hintAges.oldestMillis(environment.nanos(), environment.wallMillis(), hints);
+    }
+}

@@ -1,0 +1,63 @@
+package coterie.replication;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.RangeOutcome;
+import coterie.replication.api.RangeRequest;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.cluster.ClusterView;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import java.util.function.Consumer;
+
+/** Passes each request for ordinary keys to the coordinator of the responsible shard. */
+record OrdinaryKeyRouter(ClusterView cluster, Shards shards, CollectionGate gate)
+        implements KeyValueStore {
+
+    @Override
+    public void get(GetRequest request, Consumer<ReadOutcome> listener) {
+        Shard shard = shards.of(request.key());
+        if (gate.admits(request.key().bucket(), listener)) {
+            shard.post(() -> shard.coordinator().get(request, listener));
+        }
+    }
+
+    @Override
+    public void put(PutRequest request, Consumer<WriteOutcome> listener) {
+        Shard shard = shards.of(request.key());
+        if (gate.admits(request.key().bucket(), listener)) {
+            shard.post(() -> shard.coordinator().put(request, listener));
+        }
+    }
+
+    @Override
+    public void held(Key key, NodeId member, long timeoutNanos, Consumer<ReadOutcome> listener) {
+        Shard shard = shards.of(key);
+        if (!cluster.topology().hasMember(member)) {
+            shard.post(() -> listener.accept(new Failure.UnknownMember(member)));
+        } else if (gate.admits(key.bucket(), listener)) {
+            shard.post(() -> shard.coordinator().held(key, member, timeoutNanos, listener));
+        }
+    }
+
+    @Override
+    public void list(ListRequest request, Consumer<ListOutcome> listener) {
+        Shard shard = shards.of(request);
+        if (gate.admits(request.bucket(), listener)) {
+            shard.post(() -> shard.coordinator().list(request, listener));
+        }
+    }
+
+    @Override
+    public void range(RangeRequest request, Consumer<RangeOutcome> listener) {
+        Shard shard = shards.of(request);
+        if (gate.admitsCollections(listener)) {
+            shard.post(() -> shard.coordinator().range(request, listener));
+        }
+    }
+}

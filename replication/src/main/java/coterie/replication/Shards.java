@@ -1,0 +1,82 @@
+package coterie.replication;
+
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.RangeRequest;
+import coterie.replication.message.PeerRequest;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
+import coterie.storage.ShardMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/** A node's shards, and the rules that pick the shard for a request. Thread-safe. */
+final class Shards {
+
+    private final List<Shard> shards;
+    private final Partitioner partitioner;
+    private final ShardMap shardMap;
+
+    Shards(List<Shard> shards, Partitioner partitioner) {
+        this.shards = List.copyOf(shards);
+        this.partitioner = partitioner;
+        this.shardMap = new ShardMap(shards.size());
+    }
+
+    /** The shard on whose mailbox the node-wide roles run. */
+    Shard first() {
+        return shards.getFirst();
+    }
+
+    Shard get(int number) {
+        return shards.get(number);
+    }
+
+    int size() {
+        return shards.size();
+    }
+
+    Stream<Shard> stream() {
+        return shards.stream();
+    }
+
+    Shard of(Key key) {
+        return of(partitioner.of(key));
+    }
+
+    Shard of(PeerRequest<?> request) {
+        return of(request.partition(partitioner));
+    }
+
+    Shard of(RangeRequest request) {
+        Objects.checkIndex(request.partition().value(), partitioner.partitions());
+        return of(request.partition());
+    }
+
+    Shard of(ListRequest request) {
+        return byHash(request.bucket().hashCode());
+    }
+
+    private Shard of(PartitionId partition) {
+        return shards.get(shardMap.shardOf(partition));
+    }
+
+    /** Spreads the requests that span partitions, which any shard can coordinate. */
+    Shard byHash(int hash) {
+        return shards.get(Math.floorMod(hash, shards.size()));
+    }
+
+    void postToAll(Consumer<Shard> task) {
+        shards.forEach(shard -> shard.post(() -> task.accept(shard)));
+    }
+
+    /** Runs a task of a node-wide role on the first shard's mailbox, if the node has that role. */
+    <R> void postTo(@Nullable R role, Consumer<R> task) {
+        if (role != null) {
+            first().post(() -> task.accept(role));
+        }
+    }
+}
