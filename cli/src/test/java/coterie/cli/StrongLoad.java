@@ -80,7 +80,7 @@ final class StrongLoad implements AutoCloseable {
 
     private static StrongOutcome send(ApiClient node, String path, @Nullable Change change) {
         Map<String, String> headers = new TreeMap<>(Map.of("Coterie-Timeout-Ms", "1500"));
-        Content content = change == null ? null : change.content();
+        Content content = change != null && change.value() instanceof Content value ? value : null;
         if (change != null) {
             switch (change.condition()) {
                 case Condition.Always _ -> {}

@@ -147,9 +147,9 @@ final class IdealKeys {
             return new StrongOutcome.ConditionFailed(null);
         }
         if (fate == Fate.ON_MINORITY) {
-            onMinority.put(key, () -> store(key, change.content()));
+            onMinority.put(key, () -> store(key, change.value()));
         } else {
-            store(key, change.content());
+            store(key, change.value());
         }
         return new StrongOutcome.Changed(null);
     }
@@ -241,11 +241,9 @@ final class IdealKeys {
             if (request.action() instanceof StrongRequest.Change change) {
                 // An item starts with its format, and an entry with base64.
                 Access access =
-                        change.content() == null
+                        !(change.value() instanceof Content content)
                                 ? Access.DELETE
-                                : change.content().bytes()[0] == 1
-                                        ? Access.WRITE_ITEM
-                                        : Access.WRITE_ENTRY;
+                                : content.bytes()[0] == 1 ? Access.WRITE_ITEM : Access.WRITE_ENTRY;
                 send(
                         unlessMetadata(key.bucket(), access),
                         fate -> write(key, change, fate),

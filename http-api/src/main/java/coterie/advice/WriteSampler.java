@@ -2,6 +2,7 @@ package coterie.advice;
 
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
@@ -14,7 +15,6 @@ import coterie.replication.cluster.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Content;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -123,8 +123,7 @@ public final class WriteSampler implements KeyValueStore {
     private List<NodeId> replicas(PutRequest request) {
         if (isFollowing.get()
                 || taken >= 2 * SAMPLES_PER_SECOND
-                || !(request.value() instanceof Content content)
-                || MapUpdate.isUpdate(content)
+                || !(request.action() instanceof KeyWrite.Store(Content content))
                 || content.bytes().length > MAX_VALUE_BYTES) {
             return List.of();
         }

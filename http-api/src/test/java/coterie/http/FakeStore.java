@@ -6,6 +6,7 @@ import coterie.replication.agreed.Command;
 import coterie.replication.agreed.CommandResult;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
@@ -166,7 +167,7 @@ public final class FakeStore implements KeyValueStore, ClusterView, ClusterChang
     }
 
     private WriteOutcome write(PutRequest request) {
-        Value value = request.value();
+        Value value = ((KeyWrite.Store) request.action()).value();
         StoredRecord record = records.get(request.key());
         RecordLookup held =
                 record == null ? RecordLookup.Missing.MISSING : new RecordLookup.Found(record);

@@ -59,13 +59,12 @@ public final class FakeStrongKeys implements StrongKeys {
     public synchronized void strong(StrongRequest request, Consumer<StrongOutcome> listener) {
         requests.add(request);
         notifyAll();
-        StrongRequest.Change change = (StrongRequest.Change) request.action();
         StrongOutcome.Found present = values.get(request.key());
         StrongOutcome outcome;
         if (next != null) {
             outcome = next;
             next = null;
-        } else if (change == null) {
+        } else if (!(request.action() instanceof StrongRequest.Change change)) {
             outcome = present == null ? StrongOutcome.Absent.ABSENT : present;
         } else {
             outcome = change(request.key(), change, present);
@@ -103,7 +102,7 @@ public final class FakeStrongKeys implements StrongKeys {
         if (!holds) {
             return new StrongOutcome.ConditionFailed(version);
         }
-        Content content = change.content();
+        Content content = change.value() instanceof Content value ? value : null;
         if (content == null && present == null) {
             return new StrongOutcome.Changed(null);
         }

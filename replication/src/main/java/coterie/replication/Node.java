@@ -5,9 +5,9 @@ import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.KeyValueStore;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.StrongKeys;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.cluster.ClockStatus;
 import coterie.replication.cluster.ClusterChanges;
@@ -230,7 +230,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     @Override
-    public void step(StrongRequest request, Consumer<RegisterOutcome> listener) {
+    public void step(StrongRequest request, Consumer<StrongOutcome> listener) {
         Shard shard = shards.of(request.key());
         shard.post(() -> shard.strong().step(request, listener));
     }

@@ -3,6 +3,7 @@ package coterie.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.agreed.ClusterMetadata;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
@@ -15,7 +16,6 @@ import coterie.ring.Key;
 import coterie.ring.Membership;
 import coterie.storage.SharedRecord;
 import coterie.storage.table.ShardTable;
-import coterie.storage.version.Tombstone;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.TreeMap;
@@ -123,7 +123,7 @@ class EpochFilterTest {
                 KEY,
                 null,
                 null,
-                Tombstone.TOMBSTONE,
+                KeyWrite.DELETE,
                 new QuorumSpec(3, ReplicaCount.Word.ONE, Quorum.Kind.SLOPPY),
                 TIMEOUT_MILLIS,
                 false);

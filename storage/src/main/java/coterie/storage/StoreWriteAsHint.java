@@ -1,16 +1,14 @@
 package coterie.storage;
 
-import coterie.storage.version.Tombstone;
-import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
  * An update that stores the result of the preceding write in the same commit as a hint for another
  * node. The hint does not count towards W.
  *
- * @param value the value of that write
+ * @param write the preceding write
  */
-public record StoreWriteAsHint(Value value) implements Update {
+public record StoreWriteAsHint(Update write) implements Update {
 
     @Override
     public Update after(@Nullable StoredRecord written) {
@@ -25,11 +23,11 @@ public record StoreWriteAsHint(Value value) implements Update {
 
     @Override
     public long sizeBytes() {
-        return value.sizeBytes();
+        return write.sizeBytes();
     }
 
     @Override
     public boolean mayUseReserve() {
-        return value instanceof Tombstone;
+        return write.mayUseReserve();
     }
 }

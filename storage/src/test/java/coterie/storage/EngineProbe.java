@@ -74,7 +74,7 @@ public final class EngineProbe {
         List<Update> updates = new ArrayList<>(List.of(write(CausalContext.EMPTY, text)));
         for (NodeId target : targets) {
             slots.add(new Slot.Hint(target, key));
-            updates.add(new StoreWriteAsHint(value(text)));
+            updates.add(new StoreWriteAsHint(updates.getFirst()));
         }
         return sendTogether(slots, updates).getFirst();
     }

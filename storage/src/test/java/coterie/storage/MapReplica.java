@@ -9,7 +9,6 @@ import coterie.storage.version.Siblings;
 import coterie.storage.version.Value;
 import java.math.BigInteger;
 import java.util.List;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** One replica of one map, with the real updates but without an engine. */
@@ -68,8 +67,7 @@ final class MapReplica implements DotSource {
     }
 
     Change update(MapUpdate update, Siblings read, @Nullable CausalContext seen) {
-        MapUpdate sent = Objects.requireNonNull(MapUpdate.of(update.toContent()));
-        return apply(new MapWrite(sent, read, seen, wallMillis, 3, NOW_MILLIS));
+        return apply(new MapWrite(update, read, seen, wallMillis, 3, NOW_MILLIS));
     }
 
     /** Its removals find what this replica has. */

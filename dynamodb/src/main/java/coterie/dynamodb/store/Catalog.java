@@ -269,7 +269,7 @@ public final class Catalog {
                                         scope.write(
                                                 keyOf(name),
                                                 new Condition.Unchanged(found.version()),
-                                                null))
+                                                Tombstone.TOMBSTONE))
                                 .orElse(completedFuture(false)));
     }
 }

@@ -10,6 +10,7 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.register.Condition;
 import coterie.storage.KeyRange;
+import coterie.storage.version.Tombstone;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -121,7 +122,8 @@ public final class JobRunner {
         Scope scope = new Scope(loop);
         return rest == null && !job.isDrop()
                 ? store.catalog().finish(scope, job, isCurrent)
-                : scope.write(job.key(), isCurrent, rest == null ? null : rest.encode());
+                : scope.write(
+                        job.key(), isCurrent, rest == null ? Tombstone.TOMBSTONE : rest.encode());
     }
 
     /** Processes pages until the slice ends, and returns what is left of the job. */

@@ -23,7 +23,7 @@ import coterie.replication.register.Condition;
 import coterie.replication.shard.Backoff;
 import coterie.ring.Key;
 import coterie.storage.KeyRange;
-import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.Collection;
 import java.util.List;
@@ -132,7 +132,9 @@ public final class Scope {
 
     CompletableFuture<Optional<Found>> read(Key key) {
         return send((nanos, listener) ->
-                        keys.strong(new StrongRequest(key, null, null, nanos), listener::accept))
+                        keys.strong(
+                                new StrongRequest(key, StrongRequest.Read.READ, null, nanos),
+                                listener::accept))
                 .thenApply(outcome -> {
                     if (outcome instanceof Failure.Contended) {
                         throw contention();
@@ -151,15 +153,16 @@ public final class Scope {
      * Writes or deletes a key, and returns whether the condition held. An unknown outcome is never
      * retried, because an update could apply twice.
      */
-    CompletableFuture<Boolean> write(Key key, Condition condition, @Nullable Content content) {
-        StrongRequest.Change change = new StrongRequest.Change(condition, content);
+    CompletableFuture<Boolean> write(Key key, Condition condition, Value value) {
+        StrongRequest.Change change = new StrongRequest.Change(condition, value);
         return send((nanos, listener) ->
                         keys.strong(new StrongRequest(key, change, null, nanos), listener::accept))
                 .thenApply(outcome -> successful(outcome) instanceof StrongOutcome.Changed);
     }
 
     CompletableFuture<Void> deleteAll(Collection<Key> obsolete) {
-        return Futures.forEach(obsolete, key -> write(key, Condition.Always.ALWAYS, null));
+        return Futures.forEach(
+                obsolete, key -> write(key, Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
     }
 
     CompletableFuture<RangeOutcome.Page> range(KeyRange range, int limit, int maxBytes) {

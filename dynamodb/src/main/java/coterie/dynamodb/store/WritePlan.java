@@ -23,7 +23,6 @@ import java.util.SortedMap;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The writes that replace one stored item and keep its indexes complete.
@@ -110,21 +109,20 @@ final class WritePlan {
         return added.isEmpty() && expiresAtMillis == old.expiresAtMillis();
     }
 
-    private @Nullable Content content() {
-        return item.isEmpty() ? null : StoredItem.encode(item, nonces, expiresAtMillis);
+    private Value value() {
+        return item.isEmpty()
+                ? Tombstone.TOMBSTONE
+                : StoredItem.encode(item, nonces, expiresAtMillis);
     }
 
     Part part() {
-        return new Part(key, old.unchanged(), item.isEmpty() ? Tombstone.TOMBSTONE : content());
+        return new Part(key, old.unchanged(), value());
     }
 
     /** Carries out this plan alone, and returns false if the item has changed since it was read. */
     CompletableFuture<Boolean> execute(Scope scope, EntryCollector collector) {
         return execute(
-                List.of(this),
-                scope,
-                collector,
-                () -> scope.write(key, old.unchanged(), content()));
+                List.of(this), scope, collector, () -> scope.write(key, old.unchanged(), value()));
     }
 
     /**

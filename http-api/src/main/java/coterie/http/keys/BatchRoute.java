@@ -13,8 +13,8 @@ import coterie.http.edge.RequestFilter;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.Subrequests;
 import coterie.replication.agreed.Grant;
+import coterie.replication.api.KeyWrite;
 import coterie.ring.Key;
-import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import io.vertx.core.http.HttpHeaders;
 import java.util.ArrayList;
@@ -123,14 +123,14 @@ public record BatchRoute(
                             scope -> route.keys().headers(exchange, scope.bucket(), scope.kind()));
             ContextTokens.Seen seen =
                     ContextTokens.seen(key, entry.fields().optional("context"), "context");
-            Value value = value(key, entry);
+            KeyWrite write = writeOf(key, entry);
             return isRead
                     ? (nanos, listener) -> route.keys().read(key, seen, asked, nanos, listener)
                     : (nanos, listener) ->
-                            route.keys().write(key, value, seen, asked, nanos, listener);
+                            route.keys().write(key, write, seen, asked, nanos, listener);
         }
 
-        private Value update(Key key, KeyEntry fields) {
+        private KeyWrite update(Key key, KeyEntry fields) {
             byte[] json = fields.update();
             if (json == null) {
                 throw fields.wrong("has none of " + MapUpdateBody.MEMBERS);
@@ -147,7 +147,7 @@ public record BatchRoute(
             return route.keys().update(key, json, requestId, route.maxValueBytes(), false);
         }
 
-        private Value value(Key key, BatchBody.Entry entry) {
+        private KeyWrite writeOf(Key key, BatchBody.Entry entry) {
             if (entry.operation() == ApiOperation.UPDATE) {
                 return update(key, entry.fields());
             }
@@ -171,7 +171,7 @@ public record BatchRoute(
                                 "the value of " + value.sizeBytes() + " bytes",
                                 route.maxValueBytes()));
             }
-            return value == null ? Tombstone.TOMBSTONE : value;
+            return value == null ? KeyWrite.DELETE : new KeyWrite.Store(value);
         }
 
         void run(long timeoutNanos, boolean isLines, BodyReader body) {

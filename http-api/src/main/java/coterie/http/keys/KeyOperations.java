@@ -11,6 +11,7 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
 import coterie.replication.api.KeyValueStore;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.ReplicaCount;
@@ -21,7 +22,6 @@ import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Siblings;
-import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
@@ -68,7 +68,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     void put(
             Key key,
-            Value value,
+            KeyWrite action,
             ContextTokens.@Nullable Seen seen,
             RequestHeaders asked,
             long timeoutNanos,
@@ -77,7 +77,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
         store.put(
                 new PutRequest(
                         key,
-                        value,
+                        action,
                         seen == null ? null : seen.context(),
                         seen == null ? null : seen.latestMillis(),
                         asked.n(),
@@ -89,12 +89,13 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
     }
 
     /**
-     * Parses the update of a map, as the value to {@link #put}.
+     * Parses the update of a map, as the action to {@link #put}.
      *
      * @param isForced whether the map is exempt from the bucket's ttl and last-write-wins
      * @throws RequestRejectedException if it is invalid, or the bucket cannot hold maps
      */
-    Value update(Key key, byte[] json, @Nullable String requestId, int maxBytes, boolean isForced) {
+    KeyWrite update(
+            Key key, byte[] json, @Nullable String requestId, int maxBytes, boolean isForced) {
         MapUpdate update = MapUpdateBody.parse(json, requestId, maxBytes);
         if (update.added().size() > MapUpdate.MAX_ENTRIES) {
             throw new RequestRejectedException(
@@ -117,7 +118,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                                     ? "a ttl"
                                                     : "last-write-wins")));
         }
-        return update.toContent();
+        return new KeyWrite.UpdateMap(update);
     }
 
     void read(
@@ -137,19 +138,19 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
 
     void write(
             Key key,
-            Value value,
+            KeyWrite action,
             ContextTokens.@Nullable Seen seen,
             RequestHeaders asked,
             long timeoutNanos,
             Consumer<KeyResult> listener) {
         put(
                 key,
-                value,
+                action,
                 seen,
                 asked,
                 timeoutNanos,
                 null,
-                outcome -> listener.accept(result(key, value, asked, outcome)));
+                outcome -> listener.accept(result(key, action, asked, outcome)));
     }
 
     /**
@@ -176,7 +177,7 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                                         read.siblings().context(), read.latestMillis());
                         write(
                                 key,
-                                Tombstone.TOMBSTONE,
+                                KeyWrite.DELETE,
                                 seen,
                                 writes,
                                 Math.max(1, deadline - System.nanoTime()),
@@ -210,21 +211,21 @@ public record KeyOperations(KeyValueStore store, ClusterView cluster, RequestMet
                 siblings.values().size() == 1 ? 200 : 300, key, context, siblings, null);
     }
 
-    KeyResult result(Key key, Value value, RequestHeaders asked, WriteOutcome outcome) {
+    KeyResult result(Key key, KeyWrite action, RequestHeaders asked, WriteOutcome outcome) {
         return switch (outcome) {
             case WriteOutcome.Written written ->
-                    KeyResult.written(
-                                    key,
-                                    MapUpdate.isUpdate(value)
-                                            ? null
-                                            : ContextTokens.encode(
+                    action instanceof KeyWrite.Store(Value value)
+                            ? KeyResult.written(
+                                            key,
+                                            ContextTokens.encode(
                                                     key, written.context(), written.latestMillis()))
-                            .expiringAt(value.expiresAtMillis());
+                                    .expiringAt(value.expiresAtMillis())
+                            : KeyResult.written(key, null);
             case WriteOutcome.Refused rejected ->
                     KeyResult.failed(
                             key,
                             FailureMapper.problem(
-                                    key, rejected.reason(), MapUpdate.isUpdate(value)));
+                                    key, rejected.reason(), action instanceof KeyWrite.UpdateMap));
             case Failure failure -> {
                 meter.writeFailed(failure);
                 yield KeyResult.failed(key, problem(key, asked, failure, true));

@@ -10,6 +10,7 @@ import coterie.http.edge.ProblemCode;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.Failure;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.cluster.ClusterView;
@@ -18,7 +19,6 @@ import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.storage.Change;
 import coterie.storage.version.Content;
-import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import io.vertx.core.http.HttpHeaders;
 import java.nio.charset.StandardCharsets;
@@ -157,7 +157,8 @@ public final class KeyRoutes {
                         write(
                                 exchange,
                                 key,
-                                content.expiringAt(expiry.resolve(cluster, key.bucket())),
+                                new KeyWrite.Store(
+                                        content.expiringAt(expiry.resolve(cluster, key.bucket()))),
                                 seen,
                                 asked,
                                 body));
@@ -266,10 +267,10 @@ public final class KeyRoutes {
                                     + key
                                     + "' has siblings: read, merge, and write with the context and the expiry"));
         }
-        Value value = values.getFirst();
+        KeyWrite action = new KeyWrite.Store(values.getFirst());
         keys.put(
                 key,
-                value,
+                action,
                 new ContextTokens.Seen(found.siblings().context(), found.latestMillis()),
                 asked,
                 touch.remainingNanos(),
@@ -281,7 +282,7 @@ public final class KeyRoutes {
                                     && !exchange.isOver()) {
                                 attempt(exchange, touch, attempts + 1);
                             } else {
-                                answer(exchange, key, value, asked, outcome);
+                                answer(exchange, key, action, asked, outcome);
                             }
                         }));
     }
@@ -297,13 +298,13 @@ public final class KeyRoutes {
         target.parameters(Set.of());
         RequestHeaders asked = keys.headers(exchange, key.bucket(), RequestKind.WRITE);
         rejectConditions(exchange);
-        write(exchange, key, Tombstone.TOMBSTONE, seen(key, asked), asked, null);
+        write(exchange, key, KeyWrite.DELETE, seen(key, asked), asked, null);
     }
 
     private void write(
             HttpExchange exchange,
             Key key,
-            Value value,
+            KeyWrite action,
             ContextTokens.@Nullable Seen seen,
             RequestHeaders asked,
             @Nullable BodyReader body) {
@@ -314,7 +315,7 @@ public final class KeyRoutes {
                 timeoutNanos ->
                         keys.put(
                                 key,
-                                value,
+                                action,
                                 seen,
                                 asked,
                                 timeoutNanos,
@@ -322,27 +323,29 @@ public final class KeyRoutes {
                                 outcome -> {
                                     BodyReader.releaseIfAny(body);
                                     exchange.onLoop(
-                                            () -> answer(exchange, key, value, asked, outcome));
+                                            () -> answer(exchange, key, action, asked, outcome));
                                 }));
     }
 
     private void answer(
             HttpExchange exchange,
             Key key,
-            Value value,
+            KeyWrite action,
             RequestHeaders asked,
             WriteOutcome outcome) {
         if (exchange.isOver()) {
             exchange.abandon();
             return;
         }
-        KeyResult result = keys.result(key, value, asked, outcome);
+        KeyResult result = keys.result(key, action, asked, outcome);
         if (outcome instanceof WriteOutcome.Written written) {
             if (result.context() != null) {
                 exchange.header(RequestHeaders.CONTEXT, result.context());
             }
             ReadResponseWriter.evidence(exchange, written.evidence());
-            Expiry.announce(exchange, value);
+            if (action instanceof KeyWrite.Store(Value value)) {
+                Expiry.announce(exchange, value);
+            }
             exchange.end(204);
         } else {
             exchange.problem(Objects.requireNonNull(result.problem()));

@@ -22,6 +22,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Condition;
 import coterie.ring.Key;
+import coterie.storage.version.Tombstone;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
@@ -96,12 +97,13 @@ public record PrefixDeleteRoute(
     private void deleteStrongKey(Key key, long timeoutNanos, Consumer<KeyResult> listener) {
         long deadline = System.nanoTime() + timeoutNanos;
         strong.strong(
-                new StrongRequest(key, null, null, timeoutNanos),
+                new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos),
                 read -> {
                     if (read instanceof StrongOutcome.Found found) {
                         StrongRequest.Change delete =
                                 new StrongRequest.Change(
-                                        new Condition.Unchanged(found.version()), null);
+                                        new Condition.Unchanged(found.version()),
+                                        Tombstone.TOMBSTONE);
                         strong.strong(
                                 new StrongRequest(
                                         key,

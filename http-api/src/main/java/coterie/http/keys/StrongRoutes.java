@@ -22,6 +22,7 @@ import coterie.replication.register.FencingToken;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import io.vertx.core.http.HttpHeaders;
 import java.util.Set;
 import java.util.function.BiConsumer;
@@ -74,7 +75,10 @@ public final class StrongRoutes {
                     "wait cannot be combined with " + StrongHeaders.FENCE);
         }
         if (waitNanos > 0) {
-            watch(exchange, new StrongRequest(key, null, null, timeoutNanos), waitNanos);
+            watch(
+                    exchange,
+                    new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos),
+                    waitNanos);
             return;
         }
         if (fence != null) {
@@ -83,7 +87,8 @@ public final class StrongRoutes {
         }
         ask(
                 exchange,
-                new StrongRequest(key, null, fence, timeoutNanos, trace(exchange, key)),
+                new StrongRequest(
+                        key, StrongRequest.Read.READ, fence, timeoutNanos, trace(exchange, key)),
                 null);
     }
 
@@ -136,7 +141,8 @@ public final class StrongRoutes {
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
         long expiresAt = Expiry.ofTouch(exchange.headers()).resolve(cluster, key.bucket());
         StrongRequest read =
-                new StrongRequest(key, null, fence, timeoutNanos, trace(exchange, key));
+                new StrongRequest(
+                        key, StrongRequest.Read.READ, fence, timeoutNanos, trace(exchange, key));
         BiConsumer<StrongRequest, StrongOutcome> ended =
                 (last, outcome) -> exchange.onLoop(() -> answer(exchange, last, outcome));
         Expiry.withoutBody(
@@ -165,7 +171,7 @@ public final class StrongRoutes {
         String id = StrongHeaders.requestId(exchange.headers());
         FencingToken fence = StrongHeaders.fence(exchange.headers());
         long timeoutNanos = HeaderValues.timeoutNanos(exchange.headers());
-        StrongRequest.Change change = new StrongRequest.Change(condition, null, id);
+        StrongRequest.Change change = new StrongRequest.Change(condition, Tombstone.TOMBSTONE, id);
         ask(
                 exchange,
                 new StrongRequest(key, change, fence, timeoutNanos, trace(exchange, key)),
@@ -226,7 +232,7 @@ public final class StrongRoutes {
                             .header(StrongHeaders.VERSION, version.toString());
                 }
                 if (request.action() instanceof StrongRequest.Change change) {
-                    Expiry.announce(exchange, change.content());
+                    Expiry.announce(exchange, change.value());
                 }
                 exchange.end(204);
             }
@@ -237,6 +243,8 @@ public final class StrongRoutes {
             case StrongOutcome.Fenced fenced ->
                     exchange.problem(
                             StrongHeaders.fenced(exchange.headers(), request.key(), fenced.by()));
+            case StrongOutcome.Unresolved _ ->
+                    throw new IllegalStateException("the node returned an unresolved intent");
             case StrongOutcome.IdInUse _ ->
                     exchange.problem(StrongHeaders.idInUse(exchange.headers(), request.key()));
             case Failure failure -> {

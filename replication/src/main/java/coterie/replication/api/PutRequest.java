@@ -6,10 +6,8 @@ import coterie.storage.version.Value;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A client's write, or a delete if the value is a tombstone.
+ * A client's write to an ordinary key.
  *
- * @param key the key
- * @param value what to store
  * @param seen the client's context, or null for none
  * @param latestMillis the greatest write time that the client has seen, or null; used only with
  *     last-write-wins
@@ -21,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record PutRequest(
         Key key,
-        Value value,
+        KeyWrite action,
         @Nullable CausalContext seen,
         @Nullable Long latestMillis,
         @Nullable Integer n,
@@ -30,7 +28,7 @@ public record PutRequest(
         long timeoutNanos,
         @Nullable RequestTrace trace) {
 
-    /** One whose client was told of no time, and that is not traced. */
+    /** Creates an untraced put or delete, for a client that has seen no write time. */
     public PutRequest(
             Key key,
             Value value,
@@ -39,26 +37,26 @@ public record PutRequest(
             @Nullable ReplicaCount w,
             Quorum.@Nullable Kind kind,
             long timeoutNanos) {
-        this(key, value, seen, null, n, w, kind, timeoutNanos, null);
+        this(key, new KeyWrite.Store(value), seen, null, n, w, kind, timeoutNanos, null);
     }
 
     /** The same with so much time. */
     public PutRequest within(long nanos) {
-        return new PutRequest(key, value, seen, latestMillis, n, w, kind, nanos, trace);
+        return new PutRequest(key, action, seen, latestMillis, n, w, kind, nanos, trace);
     }
 
     /** The same, as from a client that has seen this context and this write time. */
     public PutRequest having(CausalContext context, @Nullable Long millis) {
-        return new PutRequest(key, value, context, millis, n, w, kind, timeoutNanos, trace);
+        return new PutRequest(key, action, context, millis, n, w, kind, timeoutNanos, trace);
     }
 
     /** The same, as from a client that has seen this write time. */
     public PutRequest after(long millis) {
-        return new PutRequest(key, value, seen, millis, n, w, kind, timeoutNanos, trace);
+        return new PutRequest(key, action, seen, millis, n, w, kind, timeoutNanos, trace);
     }
 
     /** The same write, followed by the trace. */
     public PutRequest tracedBy(RequestTrace follower) {
-        return new PutRequest(key, value, seen, latestMillis, n, w, kind, timeoutNanos, follower);
+        return new PutRequest(key, action, seen, latestMillis, n, w, kind, timeoutNanos, follower);
     }
 }

@@ -3,16 +3,18 @@ package coterie.replication.api;
 import coterie.replication.register.FencingToken;
 import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
+import coterie.ring.Epoch;
 import coterie.storage.version.Content;
 import org.jspecify.annotations.Nullable;
 
 /** The result of a request for a strong key. */
-public sealed interface StrongOutcome extends RegisterOutcome
+public sealed interface StrongOutcome
         permits StrongOutcome.Found,
                 StrongOutcome.Absent,
                 StrongOutcome.Changed,
                 StrongOutcome.Rejection,
                 StrongOutcome.IdInUse,
+                StrongOutcome.Unresolved,
                 Failure {
 
     /** What a reader finds in a state. */
@@ -69,4 +71,13 @@ public sealed interface StrongOutcome extends RegisterOutcome
     enum IdInUse implements StrongOutcome, TransactionOutcome {
         ID_IN_USE
     }
+
+    /**
+     * The register was inspected, or a transaction's intent blocks the request. Nothing was
+     * changed. {@link StrongKeys} never returns this, because the node first resolves the intent.
+     *
+     * @param state includes the values only for a read without a fencing token
+     * @param epoch the epoch in which the replicas responded
+     */
+    record Unresolved(RegisterState state, Epoch epoch) implements StrongOutcome {}
 }

@@ -9,7 +9,7 @@ import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
-import coterie.storage.version.Content;
+import coterie.storage.version.Value;
 import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -18,7 +18,6 @@ import org.jspecify.annotations.Nullable;
  * A request for a strong key. Strong keys have a key space separate from that of {@link GetRequest}
  * and {@link PutRequest}.
  *
- * @param action null to read the key
  * @param fence the request's fencing token, or null. Fencing is optional: a request without a token
  *     passes, whichever tokens the key has seen
  * @param timeoutNanos the timeout, counted from when the node accepts the request
@@ -26,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public record StrongRequest(
         Key key,
-        @Nullable Action action,
+        Action action,
         @Nullable FencingToken fence,
         long timeoutNanos,
         @Nullable RequestTrace trace) {
@@ -35,13 +34,17 @@ public record StrongRequest(
     public static final int MAX_VALUE_BYTES = 4 << 20;
 
     /** One that is not traced. */
-    public StrongRequest(
-            Key key, @Nullable Action action, @Nullable FencingToken fence, long timeoutNanos) {
+    public StrongRequest(Key key, Action action, @Nullable FencingToken fence, long timeoutNanos) {
         this(key, action, fence, timeoutNanos, null);
     }
 
-    /** A client asks for a {@link Change}; the others are the steps of transactions. */
+    /** Clients send a {@link Read} or a {@link Change}. The others are steps of transactions. */
     public sealed interface Action {}
+
+    /** Reads the key's value. */
+    public enum Read implements Action {
+        READ
+    }
 
     /**
      * Places an intent on the key, if the condition holds.
@@ -59,7 +62,7 @@ public record StrongRequest(
     /** Removes this attempt's intent, if it is still there, and applies or discards its value. */
     public record Resolve(Version attempt, boolean isCommitted) implements Action {}
 
-    /** Reads the whole register. The response is {@link RegisterOutcome.Seen}. */
+    /** Reads the whole register. The response is {@link StrongOutcome.Unresolved}. */
     public enum Inspect implements Action {
         INSPECT
     }
@@ -68,37 +71,33 @@ public record StrongRequest(
      * A conditional write or delete.
      *
      * @param condition must hold, or nothing is changed
-     * @param content null to delete what is there
+     * @param value the new content, or a tombstone to delete the key
      * @param requestId makes the change idempotent, or null
      * @param expiryAsSent the expiry as the client wrote it, or empty. A retry is compared by this,
      *     because a time to live gives each attempt another expiry time
      */
     public record Change(
-            Condition condition,
-            @Nullable Content content,
-            @Nullable String requestId,
-            String expiryAsSent)
+            Condition condition, Value value, @Nullable String requestId, String expiryAsSent)
             implements Action {
         public Change {
-            expiryAsSent = content != null && content.hasExpiry() ? expiryAsSent : "";
+            expiryAsSent = value.hasExpiry() ? expiryAsSent : "";
         }
 
         /** One whose client named no expiry. */
-        public Change(Condition condition, @Nullable Content content, @Nullable String requestId) {
-            this(condition, content, requestId, "");
+        public Change(Condition condition, Value value, @Nullable String requestId) {
+            this(condition, value, requestId, "");
         }
 
         /** One without a request id. */
-        public Change(Condition condition, @Nullable Content content) {
-            this(condition, content, null);
+        public Change(Condition condition, Value value) {
+            this(condition, value, null);
         }
     }
 
     /** Whether it does no harm to carry it out twice. */
     public boolean isRepeatable() {
         return switch (action) {
-            case null -> true;
-            case Inspect _, Resolve _ -> true;
+            case Read _, Inspect _, Resolve _ -> true;
             case Change change -> change.requestId() != null;
             // A late copy could come after the commit, and undo what was written since.
             case Intend _ -> false;
@@ -107,7 +106,7 @@ public record StrongRequest(
 
     /** Whether it leaves the key's value and intent as they are. */
     public boolean isRead() {
-        return action == null || action instanceof Inspect;
+        return action instanceof Read || action instanceof Inspect;
     }
 
     /** The same, with so much time left. */
@@ -118,11 +117,10 @@ public record StrongRequest(
     /** What the register is asked for, without the request id. */
     public RegisterOperation wish(Supplier<Version> versions) {
         return switch (action) {
-            case null -> new RegisterOperation.Read(fence);
-            case Inspect _ -> new RegisterOperation.Read(fence);
+            case Read _, Inspect _ -> new RegisterOperation.Read(fence);
             case Change change ->
                     new RegisterOperation.Write(
-                            versions.get(), change.condition(), change.content(), fence);
+                            versions.get(), change.condition(), change.value(), fence);
             case Intend intend ->
                     new RegisterOperation.Intend(intend.intent(), intend.condition(), fence);
             case Resolve resolve ->
@@ -135,13 +133,13 @@ public record StrongRequest(
      *
      * @param notMet says which replicas were missing
      */
-    public RegisterOutcome answer(
+    public StrongOutcome answer(
             RegisterResult outcome, Epoch epoch, Function<Failure.Outcome, Failure> notMet) {
         return switch (outcome) {
             case RegisterResult.Found(RegisterState state) ->
-                    action == null && state.intent() == null
+                    action instanceof Read && state.intent() == null
                             ? StrongOutcome.of(state)
-                            : new RegisterOutcome.Seen(state, epoch);
+                            : new StrongOutcome.Unresolved(state, epoch);
             case RegisterResult.Written written -> new StrongOutcome.Changed(written.version());
             case RegisterResult.ConditionFailed failed ->
                     new StrongOutcome.ConditionFailed(failed.present());

@@ -90,16 +90,16 @@ public final class Locks {
         }
 
         void look() {
-            ask(null, this::found);
+            ask(StrongRequest.Read.READ, this::found);
         }
 
-        private void ask(StrongRequest.@Nullable Change change, Consumer<StrongOutcome> answered) {
+        private void ask(StrongRequest.Action action, Consumer<StrongOutcome> answered) {
             // Half of the time is left for finding out what has become of a write.
             long half = Math.min(timeoutNanos, leftNanos() / 2);
             port.strong(
                     new StrongRequest(
                             attempt.request().name().key(),
-                            change,
+                            action,
                             null,
                             Math.max(half, MIN_TIMEOUT_NANOS)),
                     answered);
@@ -127,7 +127,8 @@ public final class Locks {
                 case StrongOutcome.Changed _,
                         StrongOutcome.ConditionFailed _,
                         StrongOutcome.Fenced _,
-                        StrongOutcome.IdInUse _ ->
+                        StrongOutcome.IdInUse _,
+                        StrongOutcome.Unresolved _ ->
                         throw new IllegalStateException("a read ended in " + outcome);
             }
         }
@@ -176,7 +177,8 @@ public final class Locks {
                 case StrongOutcome.Found _,
                         StrongOutcome.Absent _,
                         StrongOutcome.Fenced _,
-                        StrongOutcome.IdInUse _ ->
+                        StrongOutcome.IdInUse _,
+                        StrongOutcome.Unresolved _ ->
                         throw new IllegalStateException("a write ended in " + outcome);
             }
         }

@@ -1,6 +1,6 @@
 package coterie.replication.message;
 
-import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.register.AcceptorMessageCodec;
 import coterie.replication.register.AcceptorReply;
 import coterie.replication.register.AcceptorRequest;
@@ -60,7 +60,7 @@ public sealed interface RegisterReply extends PeerReply {
     }
 
     /** The result of a forwarded client request. */
-    record ProposeReply(long id, Epoch epoch, RegisterOutcome outcome) implements RegisterReply {
+    record ProposeReply(long id, Epoch epoch, StrongOutcome outcome) implements RegisterReply {
 
         static final int KIND = 0xB1;
 
@@ -77,7 +77,7 @@ public sealed interface RegisterReply extends PeerReply {
         /** Null where the outcome is one of a newer version. */
         static @Nullable ProposeReply decode(long id, Epoch epoch, Input in)
                 throws MalformedException {
-            RegisterOutcome outcome = StrongCodec.decodeOutcome(in);
+            StrongOutcome outcome = StrongCodec.decodeOutcome(in);
             return outcome == null ? null : new ProposeReply(id, epoch, outcome);
         }
     }

@@ -88,7 +88,7 @@ public sealed interface RegisterRequest<R extends RegisterReply> extends PeerReq
             long id,
             Epoch epoch,
             Key key,
-            StrongRequest.@Nullable Action action,
+            StrongRequest.Action action,
             @Nullable FencingToken fence,
             int timeoutMillis,
             boolean isTraced)

@@ -1,7 +1,6 @@
 package coterie.replication.message;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
@@ -17,7 +16,6 @@ import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
 import coterie.storage.codec.VersionCodec;
 import coterie.storage.version.Content;
-import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
@@ -51,15 +49,15 @@ public final class StrongCodec {
 
     private StrongCodec() {}
 
-    static void encode(Output out, StrongRequest.@Nullable Action action) {
+    static void encode(Output out, StrongRequest.Action action) {
         switch (action) {
-            case null -> out.u8(READ);
-            case Change(Condition condition, Content content, String id, String expiryAsSent) -> {
+            case StrongRequest.Read _ -> out.u8(READ);
+            case Change(Condition condition, Value value, String id, String expiryAsSent) -> {
                 out.u8(CHANGE);
                 encode(out, condition);
-                VersionCodec.encode(out, content == null ? Tombstone.TOMBSTONE : content);
+                VersionCodec.encode(out, value);
                 out.text(Objects.requireNonNullElse(id, ""));
-                if (content != null && content.hasExpiry()) {
+                if (value.hasExpiry()) {
                     out.text(expiryAsSent);
                 }
             }
@@ -89,10 +87,10 @@ public final class StrongCodec {
         }
     }
 
-    static StrongRequest.@Nullable Action decodeAction(Input in) throws MalformedException {
+    static StrongRequest.Action decodeAction(Input in) throws MalformedException {
         int kind = in.u8();
         return switch (kind) {
-            case READ -> null;
+            case READ -> StrongRequest.Read.READ;
             case CHANGE -> decodeChange(in);
             case INTEND ->
                     new StrongRequest.Intend(RegisterCodec.decodeIntent(in), decodeCondition(in));
@@ -118,16 +116,13 @@ public final class StrongCodec {
         Value value = VersionCodec.decodeValue(in);
         String id = in.text();
         return new Change(
-                condition,
-                value instanceof Content content ? content : null,
-                id.isEmpty() ? null : id,
-                value.hasExpiry() ? in.text() : "");
+                condition, value, id.isEmpty() ? null : id, value.hasExpiry() ? in.text() : "");
     }
 
     /** Writes an outcome. */
-    public static void encode(Output out, RegisterOutcome outcome) {
+    public static void encode(Output out, StrongOutcome outcome) {
         switch (outcome) {
-            case RegisterOutcome.Seen(RegisterState state, Epoch epoch) -> {
+            case StrongOutcome.Unresolved(RegisterState state, Epoch epoch) -> {
                 out.u8(SEEN);
                 RegisterCodec.encode(out, state);
                 out.varint(epoch.value());
@@ -162,7 +157,7 @@ public final class StrongCodec {
     }
 
     /** The outcome, or null where it is one of a newer version. */
-    public static @Nullable RegisterOutcome decodeOutcome(Input in) throws MalformedException {
+    public static @Nullable StrongOutcome decodeOutcome(Input in) throws MalformedException {
         return switch (in.u8()) {
             case FOUND -> {
                 Version version = RegisterCodec.decodeVersion(in);
@@ -172,7 +167,8 @@ public final class StrongCodec {
                 throw new MalformedException("a tombstone that was found");
             }
             case SEEN ->
-                    new RegisterOutcome.Seen(RegisterCodec.decodeState(in), new Epoch(in.varint()));
+                    new StrongOutcome.Unresolved(
+                            RegisterCodec.decodeState(in), new Epoch(in.varint()));
             case ABSENT -> StrongOutcome.Absent.ABSENT;
             case ID_IN_USE -> StrongOutcome.IdInUse.ID_IN_USE;
             case CHANGED -> new StrongOutcome.Changed(decodeVersion(in));

@@ -1,5 +1,6 @@
 package coterie.replication.message;
 
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReplicaCount;
@@ -194,7 +195,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             Key key,
             @Nullable CausalContext seen,
             @Nullable Long latestMillis,
-            Value value,
+            KeyWrite action,
             QuorumSpec terms,
             int timeoutMillis,
             boolean isTraced)
@@ -216,7 +217,16 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                 Value value,
                 QuorumSpec terms,
                 int timeoutMillis) {
-            this(id, epoch, key, seen, null, value, terms, timeoutMillis, false);
+            this(
+                    id,
+                    epoch,
+                    key,
+                    seen,
+                    null,
+                    new KeyWrite.Store(value),
+                    terms,
+                    timeoutMillis,
+                    false);
         }
 
         @Override
@@ -244,7 +254,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             if (seen != null) {
                 VersionCodec.encode(out, seen);
             }
-            VersionCodec.encode(out, value);
+            KeyWriteCodec.encode(out, action);
             if (latestMillis != null) {
                 out.u64(latestMillis);
             }
@@ -262,7 +272,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
             CausalContext seen =
                     (flags & WITH_CONTEXT) != 0 ? VersionCodec.decodeContext(in) : null;
             Quorum.Kind kind = (flags & SLOPPY) != 0 ? Quorum.Kind.SLOPPY : Quorum.Kind.STRICT;
-            Value value = VersionCodec.decodeValue(in);
+            KeyWrite action = KeyWriteCodec.decode(in);
             Long latestMillis = (flags & TIMED) != 0 ? in.u64() : null;
             QuorumSpec terms =
                     (flags & SESSION) == 0
@@ -278,7 +288,7 @@ public sealed interface WriteRequest<R extends PeerReply> extends PeerRequest<R>
                     key,
                     seen,
                     latestMillis,
-                    value,
+                    action,
                     terms,
                     timeoutMillis,
                     (flags & TRACED) != 0);

@@ -1,5 +1,6 @@
 package coterie.replication.register;
 
+import coterie.storage.version.Content;
 import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
@@ -132,10 +133,10 @@ final class BatchResult {
     private RegisterResult apply(Proposal proposal, RegisterOperation.Write write) {
         boolean holds = write.condition().holds(state);
         Version named = state.isPresent() ? state.version() : null;
-        if (holds && (write.content() != null || state.isPresent())) {
+        if (holds && (write.value() instanceof Content || state.isPresent())) {
             named = write.version();
             effects.add(proposal);
-            state = state.written(named, write.content(), ballot);
+            state = state.written(named, write.value(), ballot);
         }
         RegisterOperation.Once once = write.once();
         if (once != null) {

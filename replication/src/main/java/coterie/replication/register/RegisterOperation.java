@@ -1,6 +1,6 @@
 package coterie.replication.register;
 
-import coterie.storage.version.Content;
+import coterie.storage.version.Value;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
@@ -17,24 +17,21 @@ public sealed interface RegisterOperation {
      * Writes or deletes the value.
      *
      * @param version the id of this write
-     * @param content null to delete what is there
+     * @param value the new content, or a tombstone to delete the key
      * @param once null where the client gave no request id
      */
     record Write(
             Version version,
             Condition condition,
-            @Nullable Content content,
+            Value value,
             @Nullable FencingToken fence,
             @Nullable Once once)
             implements RegisterOperation {
 
         /** One without a request id. */
         public Write(
-                Version version,
-                Condition condition,
-                @Nullable Content content,
-                @Nullable FencingToken fence) {
-            this(version, condition, content, fence, null);
+                Version version, Condition condition, Value value, @Nullable FencingToken fence) {
+            this(version, condition, value, fence, null);
         }
     }
 

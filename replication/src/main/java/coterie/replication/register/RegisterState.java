@@ -73,7 +73,8 @@ public record RegisterState(
         return isNew ? new RegisterState(version, content, by, memory, receipts, intent) : this;
     }
 
-    RegisterState written(Version by, @Nullable Content next, Ballot ballot) {
+    RegisterState written(Version by, Value value, Ballot ballot) {
+        Content next = value instanceof Content written ? written : null;
         return new RegisterState(by, next, fence, memory.plus(by, ballot), receipts, intent);
     }
 

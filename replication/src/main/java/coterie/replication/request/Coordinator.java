@@ -4,6 +4,7 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
@@ -34,6 +35,7 @@ import coterie.ring.Target;
 import coterie.storage.HybridClock;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
+import coterie.storage.version.Value;
 import java.util.List;
 import java.util.function.Consumer;
 import java.util.function.LongConsumer;
@@ -232,27 +234,23 @@ public final class Coordinator {
         }
     }
 
-    private void write(
+    void write(
             PutRequest request,
             Target self,
             QuorumSpec terms,
             boolean mayForward,
             Consumer<WriteOutcome> listener) {
-        MapUpdate update = MapUpdate.of(request.value());
-        if (update != null) {
-            new MapRequest(this, request, terms, mayForward, listener).update(update);
-        } else if (request.seen() != null && self.isPrimary()) {
-            new WriteOperation(
-                            this,
-                            request,
-                            self,
-                            terms,
-                            mayForward,
-                            new MapRequest(this, request, terms, mayForward, listener)
-                                    .unlessDeleted())
-                    .start();
-        } else {
-            new WriteOperation(this, request, self, terms, mayForward, listener).start();
+        switch (request.action()) {
+            case KeyWrite.UpdateMap(MapUpdate update) ->
+                    new MapRequest(this, request, terms, mayForward, listener).update(update);
+            case KeyWrite.Store(Value value) -> {
+                Consumer<WriteOutcome> onOutcome =
+                        request.seen() != null && self.isPrimary()
+                                ? new MapRequest(this, request, terms, mayForward, listener)
+                                        .unlessDeleted(value)
+                                : listener;
+                new WriteOperation(this, request, self, terms, mayForward, onOutcome).start(value);
+            }
         }
     }
 
@@ -269,45 +267,6 @@ public final class Coordinator {
                         .filter(node -> !terms.isSloppy() || shard.isInReach(node))
                         .toList();
         new ForwardOperation(this, request, terms, list, candidates, listener).start();
-    }
-
-    /**
-     * Forwards a write for which the local writer is late, keeping this shard's write times in
-     * order. If the other replica does nothing, the write waits here after all.
-     */
-    void forwardLate(
-            PutRequest request, QuorumSpec terms, NodeId replica, Consumer<WriteOutcome> listener) {
-        long least = clock.leastFor(shard.environment().wallMillis(), request.latestMillis());
-        long deadline = shard.environment().nanos() + request.timeoutNanos();
-        PreferenceList list = shard.rings().replicas(request.key(), terms.n());
-        Consumer<WriteOutcome> ended =
-                outcome -> {
-                    long left = deadline - shard.environment().nanos();
-                    if (outcome instanceof WriteOutcome.Written(_, _, Long millis)
-                            && millis != null) {
-                        clock.issued(millis);
-                    }
-                    if (didNothing(outcome) && left > 0 && isReplica(request.key(), terms.n())) {
-                        write(
-                                request.within(left),
-                                Target.primary(shard.self()),
-                                terms,
-                                false,
-                                listener);
-                    } else {
-                        listener.accept(outcome);
-                    }
-                };
-        new ForwardOperation(this, request.after(least), terms, list, List.of(replica), ended)
-                .start();
-    }
-
-    private static boolean didNothing(WriteOutcome outcome) {
-        return outcome instanceof Failure.StorageFull
-                || outcome instanceof Failure.Overloaded
-                || outcome instanceof Failure.NoLease
-                || (outcome instanceof Failure.QuorumNotMet missed
-                        && missed.outcome() == Failure.Outcome.NOTHING_DONE);
     }
 
     /**
@@ -378,7 +337,7 @@ public final class Coordinator {
             PutRequest put =
                     new PutRequest(
                             request.key(),
-                            request.value(),
+                            request.action(),
                             request.seen(),
                             request.latestMillis(),
                             request.terms().n(),

@@ -2,6 +2,7 @@ package coterie.replication.request;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
@@ -14,7 +15,6 @@ import coterie.replication.shard.PendingCalls;
 import coterie.ring.NodeId;
 import coterie.ring.PreferenceList;
 import coterie.ring.Target;
-import coterie.storage.map.MapUpdate;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
@@ -135,7 +135,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
         // The proof for folding cannot tell when the running total in a hint has ended.
         boolean mayStandIn =
                 !hasEnded()
-                        && !MapUpdate.isUpdate(request.value())
+                        && request.action() instanceof KeyWrite.Store
                         && coordinator.mayStandIn(request.key(), terms);
         if (mayStandIn) {
             end();
@@ -151,7 +151,7 @@ final class ForwardOperation extends Operation<WriteOutcome>
                 request.key(),
                 request.seen(),
                 request.latestMillis(),
-                request.value(),
+                request.action(),
                 terms,
                 remainingMillis(),
                 request.trace() != null);

@@ -62,7 +62,7 @@ final class MapRequest {
     }
 
     /** The listener of a plain write with a context, which may be that of a map's delete. */
-    Consumer<WriteOutcome> unlessDeleted() {
+    Consumer<WriteOutcome> unlessDeleted(Value value) {
         return outcome -> {
             if (!(outcome instanceof WriteOutcome.Refused(Change.WrongType _))) {
                 listener.accept(outcome);
@@ -73,7 +73,11 @@ final class MapRequest {
                     listener.accept(outcome);
                 } else {
                     Merge merge = new Merge(new SharedRecord(found, terms.copies()), false);
-                    shard.engine().update(request.key(), merge, _ -> write(WriteOperation::start));
+                    shard.engine()
+                            .update(
+                                    request.key(),
+                                    merge,
+                                    _ -> write(operation -> operation.start(value)));
                 }
             });
         };

@@ -3,6 +3,7 @@ package coterie.replication.request;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.ReadOutcome;
@@ -10,11 +11,9 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
 import coterie.replication.replica.Replica;
 import coterie.replication.shard.ShardContext;
-import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
-import coterie.storage.version.Tombstone;
 import java.util.Objects;
 import java.util.function.Consumer;
 
@@ -36,7 +35,7 @@ record SessionWrite(
      * map's update reads by itself.
      */
     static boolean readsFirst(PutRequest request, BucketProperties bucket) {
-        return !MapUpdate.isUpdate(request.value())
+        return request.action() instanceof KeyWrite.Store
                 && (request.seen() == null
                         || bucket.conflict() == BucketProperties.Conflict.LAST_WRITE_WINS);
     }
@@ -77,7 +76,7 @@ record SessionWrite(
         CausalContext seen = request.seen();
         return switch (bucket.conflict()) {
             case SIBLINGS ->
-                    request.value() instanceof Tombstone || held.isAbsent()
+                    request.action().isDelete() || held.isAbsent()
                             ? request.having(held.context(), null)
                             : request;
             case LAST_WRITE_WINS ->

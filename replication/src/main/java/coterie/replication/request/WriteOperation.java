@@ -3,6 +3,7 @@ package coterie.replication.request;
 import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.QuorumSpec;
 import coterie.replication.api.WriteOutcome;
@@ -25,10 +26,10 @@ import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.version.CausalContext;
-import coterie.storage.version.Content;
 import coterie.storage.version.Sibling;
 import coterie.storage.version.Siblings;
 import coterie.storage.version.SiblingsDelta;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Consumer;
@@ -50,7 +51,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private final PutRequest request;
     private final Target self;
     private final QuorumSpec terms;
-    private final boolean mayForward;
+    private final @Nullable WriteRedirect redirect;
     private final List<NodeId> hinted = new ArrayList<>(0);
     private Round round;
     private CausalContext answer = CausalContext.EMPTY;
@@ -60,10 +61,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     private boolean isLast;
     private boolean answered;
     private Environment.@Nullable Timer lateWriter;
-    private @Nullable NodeId substitute;
     private long sentNanos;
     private boolean hasPeerStored;
-    private volatile boolean isWithdrawn;
 
     /**
      * @param self this node as a primary, or the primary for which it stands in
@@ -88,7 +87,8 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         this.request = request;
         this.self = self;
         this.terms = terms;
-        this.mayForward = mayForward;
+        this.redirect =
+                mayForward ? new WriteRedirect(coordinator, request, terms, listener) : null;
         this.round = WritePlan.of(shard(), key(), terms, self);
     }
 
@@ -119,12 +119,13 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         }
     }
 
-    void start() {
+    /** Starts a put or a delete. */
+    void start(Value value) {
         begin();
         long wallMillis = shard().environment().wallMillis();
         switch (shard().rings().bucket(key().bucket()).conflict()) {
-            case SIBLINGS -> store(request.seen(), wallMillis, false);
-            case LAST_WRITE_WINS -> supersede(wallMillis);
+            case SIBLINGS -> store(value, request.seen(), wallMillis, false);
+            case LAST_WRITE_WINS -> supersede(value, wallMillis);
         }
     }
 
@@ -132,16 +133,16 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
      * Replaces all that this node holds, at a later time. What it keeps for other primaries counts
      * where it stands in for one: the slot of its hint alone may lack the last write.
      */
-    private void supersede(long wallMillis) {
+    private void supersede(Value value, long wallMillis) {
         if (self.isPrimary()) {
-            supersede(Siblings.NONE, wallMillis);
+            supersede(value, Siblings.NONE, wallMillis);
         } else {
             shard().engine()
                     .readWithHints(
                             key(),
                             held -> {
                                 if (!hasEnded()) {
-                                    supersede(held.siblings(), wallMillis);
+                                    supersede(value, held.siblings(), wallMillis);
                                 }
                             });
         }
@@ -150,7 +151,7 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     /**
      * @param elsewhere what is to be replaced though it may not be in the slot
      */
-    private void supersede(Siblings elsewhere, long wallMillis) {
+    private void supersede(Value value, Siblings elsewhere, long wallMillis) {
         CausalContext seen = request.seen();
         if (!elsewhere.context().isEmpty()) {
             seen = seen == null ? elsewhere.context() : elsewhere.context().join(seen);
@@ -158,16 +159,18 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
         Sibling last = elsewhere.lastWritten();
         long least = coordinator.clock().leastFor(wallMillis, request.latestMillis());
         store(
+                value,
                 seen,
                 last == null ? least : Math.max(least, HybridClock.after(last.writtenAtMillis())),
                 true);
     }
 
-    private void store(@Nullable CausalContext seen, long millis, boolean lastWriteWins) {
+    private void store(
+            Value value, @Nullable CausalContext seen, long millis, boolean lastWriteWins) {
         CoordinatedWrite write =
                 new CoordinatedWrite(
                         seen,
-                        request.value(),
+                        value,
                         millis,
                         terms.copies(),
                         shard().settings().siblings(),
@@ -188,35 +191,18 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             if (!target.equals(primary)) {
                 tracer().noted(target, "hint");
                 Slot beside = new Slot.Hint(target, key());
-                steps.add(new CommitStep(beside, new StoreWriteAsHint(request.value()), _ -> {}));
+                steps.add(new CommitStep(beside, new StoreWriteAsHint(write), _ -> {}));
             }
         }
         shard().engine().update(steps);
-        // A delete without a context removes what its coordinator has, so it stays here.
-        if (mayForward
-                && request.value() instanceof Content
-                && round.quorum().required() < round.quorum().n()) {
-            lateWriter = after(coordinator.peerWriteTime().lateAfterNanos(), this::withdraw);
+        if (redirect != null && redirect.canBypassSlowDisk(round.quorum())) {
+            lateWriter = after(coordinator.peerWriteTime().lateAfterNanos(), this::onSlowDisk);
         }
     }
 
-    /**
-     * No replica gets the write before the local writer has given it a dot, so another one is asked
-     * to.
-     */
-    private void withdraw() {
-        substitute =
-                coordinator
-                        .peerWriteTime()
-                        .latestToStore(
-                                round.primaries().stream()
-                                        .filter(node ->
-                                                !node.equals(self.node())
-                                                        && shard().isInReach(node))
-                                        .toList());
-        if (record == null && substitute != null && hinted.isEmpty()) {
-            isWithdrawn = true;
-            shard().engine().dropUnwanted(key());
+    private void onSlowDisk() {
+        if (redirect != null && record == null && hinted.isEmpty()) {
+            redirect.withdraw(round.primaries());
         }
     }
 
@@ -239,7 +225,9 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     /** The record's size is not known before the writer's turn, after which none can be shed. */
     @Override
     public boolean isStillWanted() {
-        return !isWithdrawn && remainingNanos() > 0 && !shard().heldRecords().areTooMany();
+        return (redirect == null || !redirect.isWithdrawn())
+                && remainingNanos() > 0
+                && !shard().heldRecords().areTooMany();
     }
 
     @Override
@@ -259,8 +247,10 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
             lateWriter.cancel();
         }
         sentNanos = shard().environment().nanos();
-        boolean isOfMap = MapUpdate.isUpdate(request.value());
-        answer = isOfMap ? CausalContext.EMPTY : store.answer();
+        answer =
+                request.action() instanceof KeyWrite.UpdateMap
+                        ? CausalContext.EMPTY
+                        : store.answer();
         record = store.record();
         hold(record.siblings().heapBytes());
         shard().budget().coordinatedWrite(record.siblings().sizeBytes());
@@ -269,9 +259,12 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
                     SiblingsDelta.of(
                             record.siblings(),
                             one ->
-                                    isOfMap
-                                            ? store.answer().covers(one.dot())
-                                            : !one.value().equals(request.value()));
+                                    switch (request.action()) {
+                                        case KeyWrite.Store(Value value) ->
+                                                !one.value().equals(value);
+                                        case KeyWrite.UpdateMap _ ->
+                                                store.answer().covers(one.dot());
+                                    });
         }
         List<Target> others = round.awaited();
         others.remove(self);
@@ -347,34 +340,28 @@ final class WriteOperation extends ReplicationOperation<WriteOutcome> implements
     }
 
     private void rejected(UpdateOutcome.Cause cause) {
+        long remainingNanos = remainingNanos();
+        if (redirect != null && redirect.handles(cause, remainingNanos)) {
+            end();
+            redirect.forward(cause, remainingNanos);
+            return;
+        }
         switch (cause) {
             case OVERLOADED -> reject(Failure.Overloaded.OVERLOADED);
             case FULL -> reject(Failure.StorageFull.FULL);
             case EXPIRED -> unwanted();
             case DIVERGED -> own(ReplicaState.FAILED);
-            case CLOSED -> closed();
+            case CLOSED ->
+                    reject(new Failure.NotReady("the storage of " + shard().self() + " is closed"));
         }
     }
 
     private void unwanted() {
-        if (isWithdrawn && substitute != null && remainingNanos() > 0) {
-            end();
-            coordinator.forwardLate(
-                    request.within(remainingNanos()), terms, substitute, listener());
-        } else if (remainingNanos() > 0) {
+        if (remainingNanos() > 0) {
             shard().happened(Event.REQUEST_SHED);
             reject(Failure.Overloaded.OVERLOADED);
         } else {
             expired();
-        }
-    }
-
-    private void closed() {
-        if (mayForward) {
-            end();
-            coordinator.forward(request.within(remainingNanos()), terms, listener());
-        } else {
-            reject(new Failure.NotReady("the storage of " + shard().self() + " is closed"));
         }
     }
 

@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
@@ -43,5 +43,5 @@ public interface NodePort {
     void findDiskAgain();
 
     /** Brings a transaction's step to the shard of its key, where the listener is called. */
-    void step(StrongRequest request, Consumer<RegisterOutcome> listener);
+    void step(StrongRequest request, Consumer<StrongOutcome> listener);
 }

@@ -1,7 +1,7 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.message.PeerReply;
 import coterie.ring.Epoch;
@@ -250,7 +250,7 @@ public final class ShardContext {
      * Has a transaction's step carried out by the shard of its key; the listener is called in this
      * one.
      */
-    public void step(StrongRequest request, Consumer<RegisterOutcome> listener) {
+    public void step(StrongRequest request, Consumer<StrongOutcome> listener) {
         node.step(request, outcome -> parts.mailbox().post(() -> listener.accept(outcome)));
     }
 

@@ -63,13 +63,12 @@ final class IdempotentWrite {
                     case Condition.Absent _ -> "*";
                     case Condition.Unchanged(Version since) -> since.toString();
                 };
-        Content content = change.content();
         String expiry = change.expiryAsSent().isEmpty() ? "" : " " + change.expiryAsSent();
         ByteBuffer digest =
-                content == null
-                        ? RequestId.hash(condition, new byte[0])
-                        : RequestId.hash(
-                                condition + expiry + "/" + content.contentType(), content.bytes());
+                change.value() instanceof Content content
+                        ? RequestId.hash(
+                                condition + expiry + "/" + content.contentType(), content.bytes())
+                        : RequestId.hash(condition, new byte[0]);
         return new RequestId(name.getLong(), name.getLong(), digest.getLong());
     }
 
@@ -86,7 +85,7 @@ final class IdempotentWrite {
                 new RegisterOperation.Write(
                         proposers.nextVersion(),
                         change.condition(),
-                        change.content(),
+                        change.value(),
                         request.fence(),
                         new RegisterOperation.Once(id, checked));
         proposers.propose(request.key(), write, remainingNanos(), this::judged);

@@ -1,8 +1,7 @@
 package coterie.replication.strong;
 
-import coterie.replication.api.RegisterOutcome;
-import coterie.replication.api.RegisterOutcome.Seen;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongOutcome.Unresolved;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Environment;
 import coterie.replication.transaction.TransactionCleanup;
@@ -31,27 +30,24 @@ final class KeyQueues {
 
     private final Environment environment;
     private final TransactionCleanup cleanup;
-    private final BiConsumer<StrongRequest, Consumer<RegisterOutcome>> proposer;
+    private final BiConsumer<StrongRequest, Consumer<StrongOutcome>> proposer;
     private final Map<Key, Queue> queues = new HashMap<>();
     private long arrivals;
 
     KeyQueues(
             Environment environment,
             TransactionCleanup cleanup,
-            BiConsumer<StrongRequest, Consumer<RegisterOutcome>> proposer) {
+            BiConsumer<StrongRequest, Consumer<StrongOutcome>> proposer) {
         this.environment = environment;
         this.cleanup = cleanup;
         this.proposer = proposer;
     }
 
     private record Waiter(
-            long arrival,
-            StrongRequest request,
-            long deadline,
-            Consumer<RegisterOutcome> listener) {}
+            long arrival, StrongRequest request, long deadline, Consumer<StrongOutcome> listener) {}
 
     /** Proposes the request now, or after those that already wait for its key. */
-    void propose(StrongRequest request, Consumer<RegisterOutcome> listener) {
+    void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
         Queue queue = queues.get(request.key());
         boolean mayWait =
                 request.action() instanceof StrongRequest.Change
@@ -73,7 +69,7 @@ final class KeyQueues {
         proposer.accept(
                 request,
                 outcome -> {
-                    if (outcome instanceof Seen held) {
+                    if (outcome instanceof Unresolved held) {
                         queues.computeIfAbsent(request.key(), key -> new Queue(key, held))
                                 .blocked(waiter, held);
                     } else {
@@ -85,14 +81,14 @@ final class KeyQueues {
     private final class Queue {
         private final Key key;
         private final TreeMap<Long, Parked> waiting = new TreeMap<>();
-        private Seen lastHolder;
+        private Unresolved lastHolder;
         private Environment.@Nullable Timer check;
         private int proposed;
         private boolean isRemovingHolder;
 
         private record Parked(Waiter waiter, Environment.Timer timeout) {}
 
-        Queue(Key key, Seen holder) {
+        Queue(Key key, Unresolved holder) {
             this.key = key;
             this.lastHolder = holder;
         }
@@ -109,7 +105,7 @@ final class KeyQueues {
         }
 
         /** One task for the whole queue waits for the holder, and aborts it if it has died. */
-        void blocked(Waiter waiter, Seen holder) {
+        void blocked(Waiter waiter, Unresolved holder) {
             lastHolder = holder;
             add(waiter);
             checkLater();
@@ -154,9 +150,9 @@ final class KeyQueues {
             }
         }
 
-        private void answered(Waiter waiter, RegisterOutcome outcome) {
+        private void answered(Waiter waiter, StrongOutcome outcome) {
             proposed--;
-            if (outcome instanceof Seen holder) {
+            if (outcome instanceof Unresolved holder) {
                 blocked(waiter, holder);
                 return;
             }

@@ -2,8 +2,8 @@ package coterie.replication.strong;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.RequestTrace;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.AcceptorRequest;
 import coterie.replication.register.Ballot;
@@ -103,7 +103,7 @@ final class Proposers implements KeyProposer.Owner {
      * Has the request's trace follow its key's rounds until the answer. Requests share rounds, and
      * the first has them.
      */
-    Consumer<RegisterOutcome> traced(StrongRequest request, Consumer<RegisterOutcome> listener) {
+    Consumer<StrongOutcome> traced(StrongRequest request, Consumer<StrongOutcome> listener) {
         RequestTrace trace = request.trace();
         if (trace == null || traces.putIfAbsent(request.key(), trace) != null) {
             return listener;

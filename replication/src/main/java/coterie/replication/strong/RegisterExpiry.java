@@ -1,7 +1,6 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.PartitionState;
@@ -27,7 +26,7 @@ import java.util.function.Consumer;
 record RegisterExpiry(
         ShardContext shard,
         RegisterRepair repair,
-        BiConsumer<StrongRequest, Consumer<RegisterOutcome>> reader)
+        BiConsumer<StrongRequest, Consumer<StrongOutcome>> reader)
         implements ExpiryLoop.Handler {
     @Override
     public void free(List<ExpiryScan.Entry> rows, long untilMillis, Runnable done) {
@@ -44,11 +43,12 @@ record RegisterExpiry(
     private void read(ExpiryScan.Entry row, Runnable done) {
         Key key = row.key();
         reader.accept(
-                new StrongRequest(key, null, null, Proposers.BACKGROUND_NANOS),
+                new StrongRequest(key, StrongRequest.Read.READ, null, Proposers.BACKGROUND_NANOS),
                 outcome -> {
                     switch (outcome) {
                         case Failure _ -> done.run();
-                        case RegisterOutcome.Seen held -> repair.cleanUp(key, held.state(), done);
+                        case StrongOutcome.Unresolved held ->
+                                repair.cleanUp(key, held.state(), done);
                         case StrongOutcome _ -> {
                             if (outcome instanceof StrongOutcome.Absent) {
                                 shard.happened(Event.REGISTER_EXPIRED);

@@ -2,7 +2,6 @@ package coterie.replication.strong;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -56,7 +55,7 @@ final class StrongCoordinator {
     }
 
     /** Carries out a client's request. */
-    void request(StrongRequest request, Consumer<RegisterOutcome> client) {
+    void request(StrongRequest request, Consumer<StrongOutcome> client) {
         if (request.isRead()) {
             int looks = request.fence() == null ? LOOKS : 1;
             if (LockName.isLock(request.key())) {
@@ -69,7 +68,7 @@ final class StrongCoordinator {
         }
     }
 
-    private void readWithAge(StrongRequest request, int looks, Consumer<RegisterOutcome> client) {
+    private void readWithAge(StrongRequest request, int looks, Consumer<StrongOutcome> client) {
         Map<Version, Long> ages = new HashMap<>();
         read(
                 request,
@@ -92,7 +91,7 @@ final class StrongCoordinator {
             StrongRequest request,
             int looks,
             ObjLongConsumer<Version> ages,
-            Consumer<RegisterOutcome> listener) {
+            Consumer<StrongOutcome> listener) {
         if (looks == 0) {
             shard.happened(Event.STRONG_READ_PROPOSED);
             propose(request, listener);
@@ -119,7 +118,7 @@ final class StrongCoordinator {
                 () -> read(until(deadline, request), looks - 1, ages, listener));
     }
 
-    private void propose(StrongRequest request, Consumer<RegisterOutcome> listener) {
+    private void propose(StrongRequest request, Consumer<StrongOutcome> listener) {
         Deque<NodeId> candidates = selector.candidates(request.key());
         if (!shard.self().equals(candidates.peek())) {
             new StrongForwardOperation(shard, request, selector, candidates, listener).start();
@@ -150,7 +149,8 @@ final class StrongCoordinator {
 
     /** Proposes what another node was asked. A read may be answered twice, a change may not. */
     void handedOver(NodeId from, RegisterRequest.Propose request, Consumer<PeerReply> answer) {
-        if (request.action() == null || request.action() instanceof StrongRequest.Inspect) {
+        if (request.action() instanceof StrongRequest.Read
+                || request.action() instanceof StrongRequest.Inspect) {
             take(from, request, answer);
         } else {
             forwarded.once(from, request.id(), first -> take(from, request, first), answer);
@@ -169,7 +169,7 @@ final class StrongCoordinator {
                     new PeerReply.Refused(request.id(), shard.epoch(), PeerReply.Reason.NOT_READY));
             return;
         }
-        Consumer<RegisterOutcome> asker =
+        Consumer<StrongOutcome> asker =
                 outcome ->
                         answer.accept(
                                 new RegisterReply.ProposeReply(
@@ -185,8 +185,8 @@ final class StrongCoordinator {
         }
     }
 
-    private void proposeHere(StrongRequest request, Consumer<RegisterOutcome> asker) {
-        Consumer<RegisterOutcome> listener = proposers.traced(request, asker);
+    private void proposeHere(StrongRequest request, Consumer<StrongOutcome> asker) {
+        Consumer<StrongOutcome> listener = proposers.traced(request, asker);
         KeyProposer.Listener telling =
                 (outcome, states) -> listener.accept(told(request, outcome, states));
         cleanup.proposed(request);
@@ -201,7 +201,7 @@ final class StrongCoordinator {
         }
     }
 
-    private RegisterOutcome told(
+    private StrongOutcome told(
             StrongRequest request, RegisterResult outcome, Map<NodeId, ReplicaState> states) {
         return request.answer(
                 outcome,

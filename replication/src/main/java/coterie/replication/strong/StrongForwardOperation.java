@@ -2,7 +2,7 @@ package coterie.replication.strong;
 
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.message.PeerReply;
 import coterie.replication.message.RegisterReply;
@@ -24,7 +24,7 @@ import java.util.function.Consumer;
  * retried on another node only if the first certainly did not start it, because two proposers could
  * apply it twice.
  */
-final class StrongForwardOperation extends Operation<RegisterOutcome>
+final class StrongForwardOperation extends Operation<StrongOutcome>
         implements PendingCalls.Asker<RegisterReply.ProposeReply> {
 
     /** How long it waits once all candidates were tried. */
@@ -57,7 +57,7 @@ final class StrongForwardOperation extends Operation<RegisterOutcome>
             StrongRequest request,
             ProposerSelector selector,
             Deque<NodeId> candidates,
-            Consumer<RegisterOutcome> listener) {
+            Consumer<StrongOutcome> listener) {
         super(shard, request.timeoutNanos(), request.trace(), listener);
         this.request = request;
         this.selector = selector;

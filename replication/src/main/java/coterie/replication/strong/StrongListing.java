@@ -118,7 +118,8 @@ record StrongListing(
         List<Boolean> failed = new ArrayList<>();
         held.forEach((at, key) ->
                 reader.accept(
-                        new StrongRequest(key, null, null, Proposers.BACKGROUND_NANOS),
+                        new StrongRequest(
+                                key, StrongRequest.Read.READ, null, Proposers.BACKGROUND_NANOS),
                         outcome -> {
                             boolean isPresent = outcome instanceof StrongOutcome.Found;
                             entries.set(

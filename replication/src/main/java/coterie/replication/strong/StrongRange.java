@@ -80,7 +80,10 @@ record StrongRange(ShardContext shard, StrongListing listing) implements RangeSo
                         onEntry.accept(new RangeOutcome.Entry(key, null, valueOf(outcome)));
                     }
                 };
-        listing.reader().accept(new StrongRequest(key, null, null, timeoutNanos), listener);
+        listing.reader()
+                .accept(
+                        new StrongRequest(key, StrongRequest.Read.READ, null, timeoutNanos),
+                        listener);
     }
 
     private static StrongOutcome.@Nullable Found valueOf(StrongOutcome outcome) {

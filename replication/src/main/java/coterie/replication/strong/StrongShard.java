@@ -5,7 +5,6 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -96,17 +95,16 @@ public final class StrongShard {
     private void carryOut(
             StrongRequest request,
             Consumer<StrongOutcome> listener,
-            BiConsumer<StrongRequest, RegisterOutcome.Seen> onIntent) {
+            BiConsumer<StrongRequest, StrongOutcome.Unresolved> onIntent) {
         long deadline = shard.environment().nanos() + request.timeoutNanos();
         step(
                 request,
                 outcome -> {
-                    switch (outcome) {
-                        case StrongOutcome ended -> listener.accept(ended);
-                        case RegisterOutcome.Seen held -> {
-                            long left = Math.max(0, deadline - shard.environment().nanos());
-                            onIntent.accept(request.within(left), held);
-                        }
+                    if (outcome instanceof StrongOutcome.Unresolved held) {
+                        long left = Math.max(0, deadline - shard.environment().nanos());
+                        onIntent.accept(request.within(left), held);
+                    } else {
+                        listener.accept(outcome);
                     }
                 });
     }
@@ -120,7 +118,7 @@ public final class StrongShard {
     }
 
     /** Asks one register, for a request that some shard has admitted already. */
-    public void step(StrongRequest request, Consumer<RegisterOutcome> listener) {
+    public void step(StrongRequest request, Consumer<StrongOutcome> listener) {
         shard.awaitCopies(
                 request.timeoutNanos(),
                 listener,
@@ -142,7 +140,7 @@ public final class StrongShard {
                     } else if (shard.inFlight().admit(listener)) {
                         Consumer<StrongOutcome> client = shard.inFlight().counted(listener);
                         carryOut(
-                                new StrongRequest(key, null, null, left),
+                                new StrongRequest(key, StrongRequest.Read.READ, null, left),
                                 client,
                                 (rest, held) -> transactions.readDecided(rest, held, client));
                     }

@@ -1,7 +1,7 @@
 package coterie.replication.transaction;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.FencingToken;
 import coterie.replication.shard.Backoff;
@@ -79,14 +79,14 @@ final class DeadlineScope {
      */
     void ask(
             Key key,
-            StrongRequest.@Nullable Action action,
+            StrongRequest.Action action,
             @Nullable FencingToken fence,
-            Consumer<RegisterOutcome> listener) {
+            Consumer<StrongOutcome> listener) {
         ask(new StrongRequest(key, action, fence, timeoutNanos / 2 + 1), listener);
     }
 
     /** Sends a request once, with no more time than the task has left. */
-    void ask(StrongRequest request, Consumer<RegisterOutcome> listener) {
+    void ask(StrongRequest request, Consumer<StrongOutcome> listener) {
         long left = remainingNanos();
         // Timers do not count a machine's sleep, after which an id may have been forgotten.
         if (hasEnded || left <= 0) {
@@ -96,7 +96,7 @@ final class DeadlineScope {
         site.registers().accept(request.within(nanos), outcome -> heard(outcome, listener));
     }
 
-    private void heard(RegisterOutcome outcome, Consumer<RegisterOutcome> listener) {
+    private void heard(StrongOutcome outcome, Consumer<StrongOutcome> listener) {
         if (outcome instanceof Failure.QuorumNotMet missed && !isCutShort()) {
             hindrance = missed.withUnknownOutcome();
         } else if (outcome instanceof Failure failure && hindrance instanceof Failure.NotReady) {
@@ -120,8 +120,7 @@ final class DeadlineScope {
     }
 
     /** Sends a repeatable request until it is answered. */
-    void insist(
-            Key key, StrongRequest.@Nullable Action action, Consumer<RegisterOutcome> listener) {
+    void insist(Key key, StrongRequest.Action action, Consumer<StrongOutcome> listener) {
         ask(
                 key,
                 action,

@@ -1,6 +1,6 @@
 package coterie.replication.transaction;
 
-import coterie.replication.api.RegisterOutcome.Seen;
+import coterie.replication.api.StrongOutcome.Unresolved;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Intent;
 import coterie.replication.register.RegisterState;
@@ -19,16 +19,16 @@ import org.jspecify.annotations.Nullable;
 record IntentResolver(DeadlineScope task) {
 
     /** Tells the key's state at one moment, without an intent. It waits for nobody. */
-    void read(Key key, Consumer<Seen> listener) {
+    void read(Key key, Consumer<Unresolved> listener) {
         inspect(key, seen -> interpret(key, seen, listener));
     }
 
-    private void inspect(Key key, Consumer<Seen> listener) {
+    private void inspect(Key key, Consumer<Unresolved> listener) {
         task.insist(
                 key,
                 StrongRequest.Inspect.INSPECT,
                 outcome -> {
-                    if (outcome instanceof Seen seen) {
+                    if (outcome instanceof Unresolved seen) {
                         listener.accept(seen);
                     } else {
                         // Only a faulty peer says anything else, and it is not to end this shard.
@@ -38,14 +38,15 @@ record IntentResolver(DeadlineScope task) {
     }
 
     /** The same, where the register was just read. */
-    void interpret(Key key, Seen seen, Consumer<Seen> listener) {
+    void interpret(Key key, Unresolved seen, Consumer<Unresolved> listener) {
         interpret(key, seen, false, listener);
     }
 
     /**
      * @param awaitsDecision whether to wait like a writer until this intent's attempt has ended
      */
-    void interpret(Key key, Seen seen, boolean awaitsDecision, Consumer<Seen> listener) {
+    void interpret(
+            Key key, Unresolved seen, boolean awaitsDecision, Consumer<Unresolved> listener) {
         Intent intent = seen.state().intent();
         if (intent == null) {
             listener.accept(seen);
@@ -75,7 +76,7 @@ record IntentResolver(DeadlineScope task) {
      * A record that does not name the try may have been committed and forgotten since the key was
      * read.
      */
-    private void confirmVoid(Key key, Intent intent, Consumer<Seen> listener) {
+    private void confirmVoid(Key key, Intent intent, Consumer<Unresolved> listener) {
         inspect(
                 key,
                 again -> {
@@ -90,8 +91,9 @@ record IntentResolver(DeadlineScope task) {
     /**
      * Only a register without an intent can expire, so the intent on an expiring value is removed.
      */
-    private void ended(Key key, Seen seen, boolean isCommitted, Consumer<Seen> listener) {
-        Seen resolved = resolved(seen, isCommitted);
+    private void ended(
+            Key key, Unresolved seen, boolean isCommitted, Consumer<Unresolved> listener) {
+        Unresolved resolved = resolved(seen, isCommitted);
         if (resolved.state().expiresAtMillis() == Value.NEVER) {
             listener.accept(resolved);
         } else {
@@ -101,8 +103,8 @@ record IntentResolver(DeadlineScope task) {
         }
     }
 
-    private static Seen resolved(Seen seen, boolean isCommitted) {
-        return new Seen(seen.state().resolved(isCommitted), seen.epoch());
+    private static Unresolved resolved(Unresolved seen, boolean isCommitted) {
+        return new Unresolved(seen.state().resolved(isCommitted), seen.epoch());
     }
 
     /** Removes the state's intent once its try has ended, or was aborted for taking too long. */

@@ -1,7 +1,6 @@
 package coterie.replication.transaction;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.register.Ballot;
@@ -103,7 +102,7 @@ final class SnapshotRead {
                 done);
     }
 
-    private void note(Key key, RegisterOutcome.Seen seen, Runnable over) {
+    private void note(Key key, StrongOutcome.Unresolved seen, Runnable over) {
         RegisterState state = seen.state();
         Version version = state.version();
         revisions.put(

@@ -43,8 +43,8 @@ public final class TransactionCleanup {
             if (before != null) {
                 before.cancel();
             }
-            Content content = change.content();
-            if (content != null && !content.contentType().equals(RegisterState.EXPIRING)) {
+            if (change.value() instanceof Content content
+                    && !content.contentType().equals(RegisterState.EXPIRING)) {
                 watched.put(
                         key,
                         site.environment()

@@ -1,9 +1,8 @@
 package coterie.replication.transaction;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
-import coterie.replication.api.RegisterOutcome.Seen;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongOutcome.Unresolved;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
@@ -96,7 +95,7 @@ final class TransactionCoordinator {
     }
 
     private void holdAll(Stored open) {
-        SortedMap<Key, RegisterOutcome> missed = new TreeMap<>();
+        SortedMap<Key, StrongOutcome> missed = new TreeMap<>();
         if (hasOpened) {
             task.happened(Event.TRANSACTION_TRIED_AGAIN);
         }
@@ -112,7 +111,7 @@ final class TransactionCoordinator {
     }
 
     private void holdInOrder(
-            Stored open, Iterator<Part> parts, SortedMap<Key, RegisterOutcome> missed) {
+            Stored open, Iterator<Part> parts, SortedMap<Key, StrongOutcome> missed) {
         if (parts.hasNext() && missed.isEmpty()) {
             hold(open, parts.next(), missed, () -> holdInOrder(open, parts, missed));
         } else {
@@ -121,7 +120,7 @@ final class TransactionCoordinator {
     }
 
     /** Puts the intent on a key, or notes in {@code missed} why it is not known to be there. */
-    private void hold(Stored open, Part part, Map<Key, RegisterOutcome> missed, Runnable over) {
+    private void hold(Stored open, Part part, Map<Key, StrongOutcome> missed, Runnable over) {
         Key key = part.key();
         Intent intent = new Intent(request.id(), open.record().attempt(), part.next());
         Runnable again = () -> hold(open, part, missed, over);
@@ -137,16 +136,16 @@ final class TransactionCoordinator {
                             };
                     switch (outcome) {
                         case StrongOutcome.Changed _ -> over.run();
-                        case Seen seen when !waitsInOrder ->
+                        case Unresolved seen when !waitsInOrder ->
                                 intents.removeIfEnded(key, seen.state(), again, miss);
-                        case Seen seen -> intents.remove(key, seen.state(), again);
+                        case Unresolved seen -> intents.remove(key, seen.state(), again);
                         case StrongOutcome _ -> miss.run();
                     }
                 });
     }
 
-    private void conclude(Stored open, SortedMap<Key, RegisterOutcome> missed) {
-        for (Map.Entry<Key, RegisterOutcome> one : missed.entrySet()) {
+    private void conclude(Stored open, SortedMap<Key, StrongOutcome> missed) {
+        for (Map.Entry<Key, StrongOutcome> one : missed.entrySet()) {
             if (one.getValue() instanceof StrongOutcome.Rejection why) {
                 decide(open, new TransactionOutcome.Refused(one.getKey(), why));
                 return;
@@ -177,7 +176,7 @@ final class TransactionCoordinator {
                 this::lookAgain);
     }
 
-    private void lookAgain(RegisterOutcome why) {
+    private void lookAgain(StrongOutcome why) {
         if (why instanceof Failure.StorageFull full && !mayBeDecided) {
             giveUp(full);
         } else {

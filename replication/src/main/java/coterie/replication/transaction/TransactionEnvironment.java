@@ -1,6 +1,6 @@
 package coterie.replication.transaction;
 
-import coterie.replication.api.RegisterOutcome;
+import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.EventListener;
@@ -15,4 +15,4 @@ import java.util.function.Consumer;
 public record TransactionEnvironment(
         Environment environment,
         EventListener events,
-        BiConsumer<StrongRequest, Consumer<RegisterOutcome>> registers) {}
+        BiConsumer<StrongRequest, Consumer<StrongOutcome>> registers) {}

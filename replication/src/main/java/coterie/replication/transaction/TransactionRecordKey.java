@@ -1,7 +1,6 @@
 package coterie.replication.transaction;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.register.Condition;
@@ -44,7 +43,7 @@ record TransactionRecordKey(DeadlineScope task, Key key) {
     void read(Consumer<@Nullable Stored> listener) {
         task.insist(
                 key,
-                null,
+                StrongRequest.Read.READ,
                 outcome ->
                         listener.accept(
                                 outcome instanceof StrongOutcome.Found found
@@ -64,7 +63,7 @@ record TransactionRecordKey(DeadlineScope task, Key key) {
             @Nullable Stored before,
             TransactionRecord next,
             Consumer<Stored> replaced,
-            Consumer<RegisterOutcome> otherwise) {
+            Consumer<StrongOutcome> otherwise) {
         Condition condition =
                 before == null
                         ? Condition.Absent.ABSENT

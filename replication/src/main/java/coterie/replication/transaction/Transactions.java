@@ -1,10 +1,9 @@
 package coterie.replication.transaction;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
-import coterie.replication.api.RegisterOutcome.Seen;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongOutcome.Unresolved;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
@@ -104,7 +103,7 @@ public final class Transactions {
      * Goes on with a client's request to one key, at which an intent was seen. A read with a token
      * waits like a write, or a transaction with a lower token could commit behind it.
      */
-    public void resume(StrongRequest request, Seen seen, Consumer<StrongOutcome> listener) {
+    public void resume(StrongRequest request, Unresolved seen, Consumer<StrongOutcome> listener) {
         DeadlineScope task = new DeadlineScope(site, request.timeoutNanos(), listener::accept);
         Consumer<StrongOutcome> answer =
                 outcome -> {
@@ -126,7 +125,7 @@ public final class Transactions {
      * Reads a key once the attempt whose intent was seen has ended. A commit changes only the
      * record, so a change feed that passed an open intent would miss it until the intent's removal.
      */
-    public void readDecided(StrongRequest read, Seen seen, Consumer<StrongOutcome> listener) {
+    public void readDecided(StrongRequest read, Unresolved seen, Consumer<StrongOutcome> listener) {
         DeadlineScope task = new DeadlineScope(site, read.timeoutNanos(), listener::accept);
         new IntentResolver(task)
                 .interpret(
@@ -142,11 +141,12 @@ public final class Transactions {
     private static void proceed(
             DeadlineScope task,
             StrongRequest request,
-            RegisterOutcome outcome,
+            StrongOutcome outcome,
             Consumer<StrongOutcome> answer) {
         Runnable again = () -> task.ask(request, next -> proceed(task, request, next, answer));
         switch (outcome) {
-            case Seen seen -> new IntentResolver(task).remove(request.key(), seen.state(), again);
+            case Unresolved seen ->
+                    new IntentResolver(task).remove(request.key(), seen.state(), again);
             // An earlier sending may be with another proposer, so "nothing was done" could be
             // wrong.
             case Failure _ when request.isRepeatable() -> task.retry(again);

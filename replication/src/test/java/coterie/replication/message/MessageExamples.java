@@ -4,6 +4,7 @@ import coterie.consensus.LogSlot;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
@@ -187,7 +188,7 @@ final class MessageExamples {
                             key,
                             random.nextBoolean() ? CONTEXTS.from(random) : null,
                             random.nextBoolean() ? random.nextLong() : null,
-                            VALUES.from(random),
+                            new KeyWrite.Store(VALUES.from(random)),
                             new QuorumSpec(
                                     copies,
                                     required(copies, random),

@@ -8,6 +8,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.Outcome;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.QuorumSpec;
@@ -25,6 +26,8 @@ import coterie.storage.SharedRecord;
 import coterie.storage.Stamp;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;
+import coterie.storage.map.MapEntry;
+import coterie.storage.map.MapUpdate;
 import coterie.storage.version.Actor;
 import coterie.storage.version.CausalContext;
 import coterie.storage.version.Content;
@@ -159,7 +162,7 @@ class MessageLayoutTest {
                         KEY,
                         null,
                         -1L,
-                        Tombstone.TOMBSTONE,
+                        KeyWrite.DELETE,
                         new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT),
                         2_000,
                         false),
@@ -432,5 +435,35 @@ class MessageLayoutTest {
         assertThat(Rumour.State.values())
                 .containsExactly(Rumour.State.ALIVE, Rumour.State.SUSPECT, Rumour.State.DEAD);
         assertThat(Outcome.values()).containsExactly(Outcome.NOTHING_DONE, Outcome.UNKNOWN);
+    }
+
+    @Test
+    void aForwardedMapUpdateIsAValueWithAMarkerAsItsContentType() {
+        MapUpdate update =
+                new MapUpdate(
+                        List.of(
+                                MapEntry.counter("c", "i", -2),
+                                MapEntry.element("s", "a"),
+                                MapEntry.element("s", "b")),
+                        List.of(MapEntry.flag("f")),
+                        List.of("x"),
+                        256);
+        QuorumSpec quorum = new QuorumSpec(3, new ReplicaCount.Exactly(2), Quorum.Kind.STRICT);
+        String contentType = "07" + "00757064617465";
+        String added = "03" + "0001630169fffffffffffffffe" + "0101730161" + "01000162";
+        String content = "23" + "00000100" + added + "0103016600" + "010178";
+
+        assertLayout(
+                new WriteRequest.ForwardWrite(
+                        ID,
+                        EPOCH,
+                        KEY,
+                        null,
+                        null,
+                        new KeyWrite.UpdateMap(update),
+                        quorum,
+                        2_000,
+                        false),
+                "03" + HEAD + KEY_BYTES + "000302" + "000007d0" + "01" + contentType + content);
     }
 }

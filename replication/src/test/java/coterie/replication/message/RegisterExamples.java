@@ -1,7 +1,6 @@
 package coterie.replication.message;
 
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
@@ -25,6 +24,7 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.TreeMap;
 import java.util.random.RandomGenerator.SplittableGenerator;
 import java.util.stream.Stream;
@@ -131,7 +131,7 @@ final class RegisterExamples {
         };
     }
 
-    private static StrongRequest.@Nullable Action action(SplittableGenerator random) {
+    private static StrongRequest.Action action(SplittableGenerator random) {
         Condition condition =
                 switch (random.nextInt(4)) {
                     case 0 -> Condition.Always.ALWAYS;
@@ -141,16 +141,21 @@ final class RegisterExamples {
                 };
         String id = random.nextBoolean() ? LOCKS.from(random) : null;
         if (condition == null) {
-            return random.nextBoolean() ? null : StrongRequest.Inspect.INSPECT;
+            return random.nextBoolean() ? StrongRequest.Read.READ : StrongRequest.Inspect.INSPECT;
         }
         return switch (random.nextInt(3)) {
             case 0 -> new StrongRequest.Intend(intent(random), condition);
             case 1 -> new StrongRequest.Resolve(version(random), random.nextBoolean());
-            default -> new Change(condition, maybe(random), id, "30m");
+            default ->
+                    new Change(
+                            condition,
+                            Objects.requireNonNullElse(maybe(random), Tombstone.TOMBSTONE),
+                            id,
+                            "30m");
         };
     }
 
-    private static RegisterOutcome outcome(SplittableGenerator random) {
+    private static StrongOutcome outcome(SplittableGenerator random) {
         return switch (random.nextInt(8)) {
             case 0 -> new StrongOutcome.Found(version(random), content(random));
             case 1 ->
@@ -164,7 +169,9 @@ final class RegisterExamples {
             case 4 ->
                     new StrongOutcome.Fenced(
                             new FencingToken(LOCKS.from(random), positive(random)));
-            case 5 -> new RegisterOutcome.Seen(state(random), new Epoch(1 + random.nextInt(1_000)));
+            case 5 ->
+                    new StrongOutcome.Unresolved(
+                            state(random), new Epoch(1 + random.nextInt(1_000)));
             case 6 -> new Failure.Contended(KEYS.from(random));
             default -> new Failure.QuorumNotMet(2, 1, List.of(), Failure.Outcome.NOTHING_DONE);
         };

@@ -4,7 +4,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
@@ -110,7 +109,8 @@ class RegisterLayoutTest {
                         + (HEAD + KEY_BYTES + "000003e8")
                         + ("0103" + VERSION_BYTES + CONTENT_BYTES + "0169" + FENCE_BYTES + "00"));
         assertLayout(
-                new RegisterRequest.Propose(0x102, EPOCH, KEY, null, null, 1_000, false),
+                new RegisterRequest.Propose(
+                        0x102, EPOCH, KEY, StrongRequest.Read.READ, null, 1_000, false),
                 "21" + HEAD + KEY_BYTES + "000003e8" + "00" + "00" + "00");
         assertLayout(
                 new RegisterReply.ProposeReply(0x102, EPOCH, new StrongOutcome.Changed(VERSION)),
@@ -199,7 +199,8 @@ class RegisterLayoutTest {
         RegisterState held =
                 new RegisterState(VERSION, CONTENT, FENCE, STATE.memory(), Receipts.NONE, intent);
         assertLayout(
-                new RegisterReply.ProposeReply(0x102, EPOCH, new RegisterOutcome.Seen(held, EPOCH)),
+                new RegisterReply.ProposeReply(
+                        0x102, EPOCH, new StrongOutcome.Unresolved(held, EPOCH)),
                 "b1" + HEAD + "07" + "09" + STATE_BYTES.substring(2) + intentBytes + "05");
     }
 }

@@ -3,6 +3,7 @@ package coterie.replication.register;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -33,7 +34,9 @@ class BatchResultTest {
     }
 
     private RegisterResult delete(Version version, @Nullable FencingToken fence) {
-        return judge(new RegisterOperation.Write(version, Condition.Always.ALWAYS, null, fence));
+        return judge(
+                new RegisterOperation.Write(
+                        version, Condition.Always.ALWAYS, Tombstone.TOMBSTONE, fence));
     }
 
     @Test

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.ring.NodeId;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -81,7 +82,10 @@ class ProposerTest {
         proposer.propose(
                 new Proposal(
                         new RegisterOperation.Write(
-                                new Version(1, 3), Condition.Always.ALWAYS, null, null),
+                                new Version(1, 3),
+                                Condition.Always.ALWAYS,
+                                Tombstone.TOMBSTONE,
+                                null),
                         _ -> {}));
         proposer.settle(late);
         answerAll();
@@ -132,7 +136,8 @@ class ProposerTest {
     void aGuardedTombstoneIsNotForgotten() {
         read(new FencingToken("lock", 5), new ArrayList<>());
         RegisterOperation delete =
-                new RegisterOperation.Write(new Version(1, 1), Condition.Always.ALWAYS, null, null);
+                new RegisterOperation.Write(
+                        new Version(1, 1), Condition.Always.ALWAYS, Tombstone.TOMBSTONE, null);
         proposer.propose(new Proposal(delete, _ -> {}));
         answerAll();
         Ballot ballot = ((AcceptorReply.Known) replica.answer(AcceptorRequest.Read.READ)).ballot();

@@ -269,9 +269,11 @@ final class FaultInjector {
                     write.epoch(),
                     write.key(),
                     write.seen(),
-                    write.value(),
+                    write.latestMillis(),
+                    write.action(),
                     write.terms(),
-                    write.timeoutMillis());
+                    write.timeoutMillis(),
+                    write.isTraced());
         }
         return message;
     }

@@ -90,7 +90,11 @@ final class ReplicatedCommit {
             troupe.node("n2")
                     .strongKeys()
                     .strong(
-                            new StrongRequest(key, null, null, TIMEOUT_MILLIS * VirtualTime.MILLI),
+                            new StrongRequest(
+                                    key,
+                                    StrongRequest.Read.READ,
+                                    null,
+                                    TIMEOUT_MILLIS * VirtualTime.MILLI),
                             outcome -> fates.add(fateOf(outcome)));
         }
         pass(TIMEOUT_MILLIS);

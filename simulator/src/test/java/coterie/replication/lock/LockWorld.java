@@ -13,7 +13,6 @@ import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Consumer;
 import java.util.function.LongSupplier;
@@ -115,15 +114,14 @@ final class LockWorld {
 
     private StrongOutcome apply(StrongRequest request) {
         StrongOutcome.Found present = values.get(request.key());
-        StrongRequest.Change change = (StrongRequest.Change) request.action();
-        if (change == null) {
+        if (!(request.action() instanceof StrongRequest.Change change)) {
             return present == null ? StrongOutcome.Absent.ABSENT : present;
         }
         Version version = present == null ? null : present.version();
-        LockState after =
-                state(
-                        Objects.requireNonNull(
-                                change.content(), "a lock was deleted, and its tokens with it"));
+        if (!(change.value() instanceof Content content)) {
+            throw new AssertionError("a lock was deleted, and its tokens with it");
+        }
+        LockState after = state(content);
         long token = present == null ? 0 : state(present.content()).token();
         boolean isBlind = fault == LockFault.JUDGED_BEFORE && after.token() == token + 1;
         if (!holds(change.condition(), version) && !isBlind) {

@@ -4,6 +4,7 @@ import coterie.replication.register.Linearizability.Ended;
 import coterie.replication.register.Linearizability.Request;
 import coterie.replication.register.Linearizability.Wanted;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
@@ -115,7 +116,8 @@ final class RegisterClients {
                 };
         return switch (request.wanted) {
             case Wanted.Read _, Wanted.Touch _ -> new RegisterOperation.Read(fence);
-            case Wanted.Delete _ -> new RegisterOperation.Write(version, condition, null, fence);
+            case Wanted.Delete _ ->
+                    new RegisterOperation.Write(version, condition, Tombstone.TOMBSTONE, fence);
             case Wanted.Put _, Wanted.PutIfAbsent _, Wanted.PutIfUnchanged _ ->
                     new RegisterOperation.Write(version, condition, content(name), fence);
         };

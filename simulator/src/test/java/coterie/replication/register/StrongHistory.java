@@ -9,6 +9,7 @@ import coterie.replication.register.Linearizability.Ended;
 import coterie.replication.register.Linearizability.Request;
 import coterie.replication.register.Linearizability.Wanted;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -76,7 +77,7 @@ public final class StrongHistory {
         Condition unchanged =
                 lastSeen == null ? Condition.Absent.ABSENT : new Condition.Unchanged(lastSeen);
         return switch (random.nextInt(8)) {
-            case 0 -> begin(new Change(Condition.Always.ALWAYS, null, id), now);
+            case 0 -> begin(new Change(Condition.Always.ALWAYS, Tombstone.TOMBSTONE, id), now);
             case 1 -> begin(new Change(Condition.Always.ALWAYS, content, id), now);
             case 2 -> begin(new Change(Condition.Absent.ABSENT, content, id), now);
             case 3, 4 -> begin(new Change(unchanged, content, id), now);
@@ -137,6 +138,8 @@ public final class StrongHistory {
                                     ? Long.valueOf(0)
                                     : writers.get(failed.present());
                     case StrongOutcome.Absent _, StrongOutcome.Changed _ -> Long.valueOf(0);
+                    case StrongOutcome.Unresolved _ ->
+                            throw new AssertionError("the node returned an unresolved intent");
                     case StrongOutcome.Fenced _, StrongOutcome.IdInUse _, Failure _ ->
                             throw new AssertionError(asked.name + " got " + asked.answer);
                 };
@@ -163,7 +166,7 @@ public final class StrongHistory {
         }
         return switch (change.condition()) {
             case Condition.Always _ ->
-                    change.content() == null ? Wanted.Delete.DELETE : Wanted.Put.PUT;
+                    change.value() instanceof Tombstone ? Wanted.Delete.DELETE : Wanted.Put.PUT;
             case Condition.Absent _ -> Wanted.PutIfAbsent.PUT_IF_ABSENT;
             case Condition.Unchanged(Version since) ->
                     new Wanted.PutIfUnchanged(writers.getOrDefault(since, -1L));

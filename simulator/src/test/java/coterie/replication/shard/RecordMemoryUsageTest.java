@@ -220,7 +220,10 @@ class RecordMemoryUsageTest {
         troupe.onArrival((_, message) -> !(message instanceof RegisterReply.AcceptorResponse));
         first.heldRecords(0).add(NodeSettings.DEFAULT.heldBytes() - RECORD_BYTES);
 
-        first.strongKeys().strong(new StrongRequest(KEY, null, null, TIMEOUT_NANOS), _ -> {});
+        first.strongKeys()
+                .strong(
+                        new StrongRequest(KEY, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
+                        _ -> {});
 
         troupe.pass(10);
         assertThat(first.heldRecords(0).areTooMany()).isTrue();

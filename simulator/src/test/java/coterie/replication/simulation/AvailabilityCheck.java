@@ -8,6 +8,7 @@ import coterie.replication.api.BucketProperties;
 import coterie.replication.api.FeedOutcome;
 import coterie.replication.api.FeedRequest;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.PutRequest;
@@ -176,14 +177,18 @@ final class AvailabilityCheck {
         for (int i = 0; i < 8; i++) {
             Key key = key("deleted" + i);
             change(key, lasting, i == 0 ? "id" + ids++ : null);
-            change(key, null, null);
+            change(key, Tombstone.TOMBSTONE, null);
             expect(
                     StrongOutcome.Absent.class,
                     "strong read",
                     (node, done) ->
                             node.strongKeys()
                                     .strong(
-                                            new StrongRequest(key, null, null, TIMEOUT_NANOS),
+                                            new StrongRequest(
+                                                    key,
+                                                    StrongRequest.Read.READ,
+                                                    null,
+                                                    TIMEOUT_NANOS),
                                             done::accept));
             change(key("expiring" + i), expiring, null);
         }
@@ -266,7 +271,12 @@ final class AvailabilityCheck {
     }
 
     private @Nullable CausalContext put(Key key, Value value, @Nullable CausalContext seen) {
-        PutRequest request = new PutRequest(key, value, seen, null, null, anyKind(), TIMEOUT_NANOS);
+        return put(key, new KeyWrite.Store(value), seen);
+    }
+
+    private @Nullable CausalContext put(Key key, KeyWrite action, @Nullable CausalContext seen) {
+        PutRequest request =
+                new PutRequest(key, action, seen, null, null, null, anyKind(), TIMEOUT_NANOS, null);
         WriteOutcome.Written written =
                 expect(
                         WriteOutcome.Written.class,
@@ -276,14 +286,17 @@ final class AvailabilityCheck {
     }
 
     private void update(List<MapEntry> added, List<MapEntry> removed) {
-        put(key("map"), new MapUpdate(added, removed, List.of(), 1 << 20).toContent(), null);
+        put(
+                key("map"),
+                new KeyWrite.UpdateMap(new MapUpdate(added, removed, List.of(), 1 << 20)),
+                null);
     }
 
-    private void change(Key key, @Nullable Content content, @Nullable String requestId) {
+    private void change(Key key, Value value, @Nullable String requestId) {
         StrongRequest request =
                 new StrongRequest(
                         key,
-                        new StrongRequest.Change(Condition.Always.ALWAYS, content, requestId),
+                        new StrongRequest.Change(Condition.Always.ALWAYS, value, requestId),
                         null,
                         TIMEOUT_NANOS);
         expect(

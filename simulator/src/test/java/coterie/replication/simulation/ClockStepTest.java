@@ -10,6 +10,7 @@ import coterie.replication.cluster.ClockStatus;
 import coterie.replication.register.Condition;
 import coterie.replication.shard.Event;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -34,7 +35,8 @@ class ClockStepTest {
         nodes.pass(20_000);
         assertThat(nodes.node(0).clockStatus()).isEqualTo(ClockStatus.HEALTHY);
         assertThat(nodes.get(0)).containsExactly("a");
-        assertThat(nodes.strong(0, null)).isInstanceOf(StrongOutcome.Found.class);
+        assertThat(nodes.strong(0, StrongRequest.Read.READ))
+                .isInstanceOf(StrongOutcome.Found.class);
     }
 
     @ParameterizedTest
@@ -111,7 +113,7 @@ class ClockStepTest {
         nodes.ask(listener ->
                 nodes.node(0).propose(feed, ExpiringCluster.TIMEOUT_NANOS, listener::accept));
         nodes.putStrong(0, NamedValues.named("a", 0));
-        nodes.strong(0, new StrongRequest.Change(Condition.Always.ALWAYS, null));
+        nodes.strong(0, new StrongRequest.Change(Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
         nodes.pass(100);
 
         nodes.setClocks(8 * HOUR_MILLIS);

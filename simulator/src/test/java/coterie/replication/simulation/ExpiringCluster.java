@@ -85,7 +85,8 @@ final class ExpiringCluster {
         ask(listener ->
                 node(0).strongKeys()
                         .strong(
-                                new StrongRequest(KEY, null, null, TIMEOUT_NANOS),
+                                new StrongRequest(
+                                        KEY, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
                                 listener::accept));
         pass(2_000);
     }
@@ -160,7 +161,7 @@ final class ExpiringCluster {
                 .siblings().values().stream().map(one -> NamedValues.name(one.value())).toList();
     }
 
-    Object strong(int node, StrongRequest.@Nullable Action action) {
+    Object strong(int node, StrongRequest.Action action) {
         return ask(listener ->
                 node(node)
                         .strongKeys()

@@ -185,7 +185,7 @@ final class ExpiryPlot {
         if (key.bytes()[0] == 's') {
             node.strongKeys()
                     .strong(
-                            new StrongRequest(key, null, null, TIMEOUT_NANOS),
+                            new StrongRequest(key, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
                             outcome -> {
                                 if (outcome instanceof StrongOutcome.Found found) {
                                     shown(found.content(), askedAt);

@@ -12,7 +12,6 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
@@ -159,7 +158,8 @@ class ExpiryTest {
         nodes.pass(TTL_MILLIS - 2_000);
         for (int node = 0; node <= OUTSIDER; node++) {
             assertThat(nodes.get(node)).containsExactly("a");
-            assertThat(nodes.strong(node, null)).isInstanceOf(StrongOutcome.Found.class);
+            assertThat(nodes.strong(node, StrongRequest.Read.READ))
+                    .isInstanceOf(StrongOutcome.Found.class);
         }
         assertThat(nodes.listed(writer)).isEqualTo(2);
 
@@ -177,7 +177,8 @@ class ExpiryTest {
                     .extracting(Sibling::value)
                     .containsExactly(new Tombstone(value.expiresAtMillis()));
         }
-        assertThat(nodes.strong(writer, null)).isEqualTo(StrongOutcome.Absent.ABSENT);
+        assertThat(nodes.strong(writer, StrongRequest.Read.READ))
+                .isEqualTo(StrongOutcome.Absent.ABSENT);
     }
 
     private static void after2038(ExpiringCluster nodes) {
@@ -285,19 +286,22 @@ class ExpiryTest {
         // It is the key's first primary, so the others have to propose in its place.
         for (int node = 0; node <= OUTSIDER; node++) {
             nodes.putStrong(node, value);
-            assertThat(nodes.strong(node, null)).isInstanceOf(StrongOutcome.Found.class);
+            assertThat(nodes.strong(node, StrongRequest.Read.READ))
+                    .isInstanceOf(StrongOutcome.Found.class);
         }
         nodes.interceptor.loses = (_, message) -> message instanceof LeaseGrant;
         nodes.restart(1);
         nodes.restart(2);
-        assertThat(nodes.strong(0, null)).isEqualTo(Failure.NotReady.NO_CLUSTER_TIME);
+        assertThat(nodes.strong(0, StrongRequest.Read.READ))
+                .isEqualTo(Failure.NotReady.NO_CLUSTER_TIME);
         assertThat(nodes.strong(1, new StrongRequest.Change(Condition.Absent.ABSENT, value)))
                 .isEqualTo(Failure.NotReady.NO_CLUSTER_TIME);
         assertThat(nodes.stored(0).isAbsent()).isFalse();
         nodes.missWrites();
         nodes.pass(2_000);
         assertThat(nodes.get(0)).containsExactly("a");
-        assertThat(nodes.strong(0, null)).isInstanceOf(StrongOutcome.Found.class);
+        assertThat(nodes.strong(0, StrongRequest.Read.READ))
+                .isInstanceOf(StrongOutcome.Found.class);
     }
 
     private static void renewed(ExpiringCluster nodes) {
@@ -319,9 +323,11 @@ class ExpiryTest {
         long behind = nodes.node(1).clusterMillis() - 2_000;
         nodes.node(1).clock().granted(behind, behind);
         nodes.pass(1_000);
-        assertThat(nodes.strong(1, null)).isInstanceOf(StrongOutcome.Found.class);
-        assertThat(nodes.strong(OUTSIDER, null)).isEqualTo(StrongOutcome.Absent.ABSENT);
-        assertThat(nodes.strong(1, null)).isEqualTo(StrongOutcome.Absent.ABSENT);
+        assertThat(nodes.strong(1, StrongRequest.Read.READ))
+                .isInstanceOf(StrongOutcome.Found.class);
+        assertThat(nodes.strong(OUTSIDER, StrongRequest.Read.READ))
+                .isEqualTo(StrongOutcome.Absent.ABSENT);
+        assertThat(nodes.strong(1, StrongRequest.Read.READ)).isEqualTo(StrongOutcome.Absent.ABSENT);
     }
 
     private static void heldKey(ExpiringCluster nodes) {
@@ -336,7 +342,7 @@ class ExpiryTest {
                                                             KEY, action, null, TIMEOUT_NANOS),
                                                     listener::accept));
                     assertThat(
-                                    outcome instanceof RegisterOutcome.Seen seen
+                                    outcome instanceof StrongOutcome.Unresolved seen
                                             ? seen.state().isPresent()
                                             : outcome instanceof StrongOutcome.Changed)
                             .isTrue();
@@ -348,7 +354,8 @@ class ExpiryTest {
         nodes.pass(2_000);
         holds.accept(StrongRequest.Inspect.INSPECT);
         // The intent has no transaction record, so a read finds it void.
-        assertThat(nodes.strong(OUTSIDER, null)).isEqualTo(StrongOutcome.Absent.ABSENT);
+        assertThat(nodes.strong(OUTSIDER, StrongRequest.Read.READ))
+                .isEqualTo(StrongOutcome.Absent.ABSENT);
     }
 
     private static void cachedOutline(ExpiringCluster nodes) {
@@ -371,7 +378,7 @@ class ExpiryTest {
                                                 null,
                                                 TIMEOUT_NANOS),
                                         listener::accept));
-        assertThat(((RegisterOutcome.Seen) seen).state().version())
+        assertThat(((StrongOutcome.Unresolved) seen).state().version())
                 .isNotNull()
                 .isNotEqualTo(version);
     }
@@ -426,7 +433,7 @@ class ExpiryTest {
         machine.start();
         nodes.pass(20_000);
         assertThat(nodes.get(1)).isEmpty();
-        assertThat(nodes.strong(1, null)).isEqualTo(StrongOutcome.Absent.ABSENT);
+        assertThat(nodes.strong(1, StrongRequest.Read.READ)).isEqualTo(StrongOutcome.Absent.ABSENT);
         assertThat(nodes.rows(ShardTable.EXPIRIES)).isZero();
     }
 

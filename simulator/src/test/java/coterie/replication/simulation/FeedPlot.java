@@ -19,6 +19,7 @@ import coterie.replication.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Set;
@@ -153,12 +154,13 @@ final class FeedPlot {
     }
 
     private void write(Node node, Key key, @Nullable Content content) {
+        Value value = content == null ? Tombstone.TOMBSTONE : content;
         if (random.nextBoolean()) {
             node.strongKeys()
                     .strong(
                             new StrongRequest(
                                     key,
-                                    new StrongRequest.Change(Condition.Always.ALWAYS, content),
+                                    new StrongRequest.Change(Condition.Always.ALWAYS, value),
                                     null,
                                     TIMEOUT_NANOS),
                             _ -> {});
@@ -174,9 +176,7 @@ final class FeedPlot {
                                         .put(
                                                 new PutRequest(
                                                         key,
-                                                        content == null
-                                                                ? Tombstone.TOMBSTONE
-                                                                : content,
+                                                        value,
                                                         read.siblings().context(),
                                                         null,
                                                         w,
@@ -235,7 +235,7 @@ final class FeedPlot {
         if (isStrong) {
             node.strongKeys()
                     .strong(
-                            new StrongRequest(key, null, null, TIMEOUT_NANOS),
+                            new StrongRequest(key, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
                             outcome ->
                                     listener.accept(
                                             new FeedOutcome.Event(

@@ -386,7 +386,7 @@ class FeedTest {
         assertCopy(ordinary, "v");
         assertCopy(strong, "s");
         nodes.put(0, Tombstone.TOMBSTONE, seen, 3);
-        nodes.strong(0, new StrongRequest.Change(Condition.Always.ALWAYS, null));
+        nodes.strong(0, new StrongRequest.Change(Condition.Always.ALWAYS, Tombstone.TOMBSTONE));
         repairFor(20, () -> {});
         int scans = wires.cellScans;
         repairFor(150, () -> {});

@@ -6,6 +6,7 @@ import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.agreed.Command;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
@@ -73,7 +74,7 @@ class LastWriteWinsTest {
         PutRequest request =
                 new PutRequest(
                         cluster.key(),
-                        value,
+                        new KeyWrite.Store(value),
                         seen.context(),
                         seen.latestMillis(),
                         3,

@@ -5,6 +5,7 @@ import static coterie.replication.simulation.ExpiringCluster.TIMEOUT_NANOS;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
@@ -39,12 +40,14 @@ class MapClusterTest {
         PutRequest put =
                 new PutRequest(
                         KEY,
-                        update.toContent(),
+                        new KeyWrite.UpdateMap(update),
+                        null,
                         null,
                         3,
                         new ReplicaCount.Exactly(w),
                         kind,
-                        TIMEOUT_NANOS);
+                        TIMEOUT_NANOS,
+                        null);
         return nodes.ask(listener -> nodes.node(node).ordinaryKeys().put(put, listener::accept));
     }
 

@@ -4,6 +4,7 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.replication.Node;
 import coterie.replication.api.GetRequest;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.Quorum;
 import coterie.replication.api.ReadOutcome;
@@ -14,10 +15,7 @@ import coterie.storage.map.MapEntry;
 import coterie.storage.map.MapUpdate;
 import coterie.storage.map.MapView;
 import coterie.storage.version.CausalContext;
-import coterie.storage.version.Content;
 import coterie.storage.version.Siblings;
-import coterie.storage.version.Tombstone;
-import coterie.storage.version.Value;
 import java.math.BigInteger;
 import java.util.ArrayList;
 import java.util.Collections;
@@ -123,20 +121,29 @@ final class MapPlot {
     }
 
     private void reset(Expected map) {
-        Value value =
+        KeyWrite action =
                 random.nextBoolean()
-                        ? Tombstone.TOMBSTONE
-                        : new MapUpdate(
+                        ? KeyWrite.DELETE
+                        : new KeyWrite.UpdateMap(
+                                new MapUpdate(
                                         List.of(),
                                         List.of(),
                                         List.of("n" + map.increments / 30),
-                                        1 << 20)
-                                .toContent();
+                                        1 << 20));
         if (!cluster.servers().isEmpty()) {
             anyNode()
                     .ordinaryKeys()
                     .put(
-                            new PutRequest(RESET, value, null, null, null, null, TIMEOUT_NANOS),
+                            new PutRequest(
+                                    RESET,
+                                    action,
+                                    null,
+                                    null,
+                                    null,
+                                    null,
+                                    null,
+                                    TIMEOUT_NANOS,
+                                    null),
                             _ -> {});
         }
     }
@@ -216,7 +223,7 @@ final class MapPlot {
         if (tries == 0 || isPaused || cluster.servers().isEmpty()) {
             return;
         }
-        Content update = new MapUpdate(added, removed, List.of(), 1 << 20).toContent();
+        KeyWrite update = new KeyWrite.UpdateMap(new MapUpdate(added, removed, List.of(), 1 << 20));
         anyNode()
                 .ordinaryKeys()
                 .put(
@@ -225,9 +232,11 @@ final class MapPlot {
                                 update,
                                 seen,
                                 null,
+                                null,
                                 ReplicaCount.Word.ALL,
                                 Quorum.Kind.STRICT,
-                                TIMEOUT_NANOS),
+                                TIMEOUT_NANOS,
+                                null),
                         outcome -> {
                             if (outcome instanceof WriteOutcome.Written) {
                                 acknowledged++;
@@ -247,9 +256,13 @@ final class MapPlot {
                         });
         if (random.nextInt(4) == 0) {
             // A sloppy write leaves copies of the record in hints.
-            Content other =
-                    new MapUpdate(List.of(MapEntry.flag("touched")), List.of(), List.of(), 1 << 20)
-                            .toContent();
+            KeyWrite other =
+                    new KeyWrite.UpdateMap(
+                            new MapUpdate(
+                                    List.of(MapEntry.flag("touched")),
+                                    List.of(),
+                                    List.of(),
+                                    1 << 20));
             anyNode()
                     .ordinaryKeys()
                     .put(
@@ -258,9 +271,11 @@ final class MapPlot {
                                     other,
                                     null,
                                     null,
+                                    null,
                                     ReplicaCount.Word.ONE,
                                     Quorum.Kind.SLOPPY,
-                                    TIMEOUT_NANOS),
+                                    TIMEOUT_NANOS,
+                                    null),
                             _ -> {});
         }
     }

@@ -1,6 +1,7 @@
 package coterie.replication.simulation;
 
 import coterie.replication.api.Failure;
+import coterie.replication.api.KeyWrite;
 import coterie.replication.api.QuorumReceipt;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
@@ -67,7 +68,7 @@ final class TranscriptFormatter {
                     "ForwardWrite "
                             + write.key()
                             + " "
-                            + NamedValues.name(write.value())
+                            + NamedValues.name(((KeyWrite.Store) write.action()).value())
                             + after(write.seen())
                             + ", N="
                             + write.terms().n()

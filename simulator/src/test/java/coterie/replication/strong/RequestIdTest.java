@@ -40,7 +40,7 @@ class RequestIdTest {
     @Test
     void aConditionThatFailedStaysFailed() {
         change(troupe, "n1", "k", "one");
-        Change create = new Change(Condition.Absent.ABSENT, write("two", null).content(), "a");
+        Change create = new Change(Condition.Absent.ABSENT, write("two", null).value(), "a");
         StrongOutcome answer = ask(troupe, "n1", "k", create);
         change(troupe, "n1", "k", null);
 

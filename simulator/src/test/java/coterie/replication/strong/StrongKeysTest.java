@@ -23,6 +23,7 @@ import coterie.replication.shard.Event;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -42,24 +43,25 @@ class StrongKeysTest {
         return new Content("text/plain", text.getBytes(UTF_8));
     }
 
-    private List<StrongOutcome> ask(String node, @Nullable Change change) {
-        return ask(node, change, null);
+    private List<StrongOutcome> ask(String node, StrongRequest.Action action) {
+        return ask(node, action, null);
     }
 
     private List<StrongOutcome> ask(
-            String node, @Nullable Change change, @Nullable FencingToken fence) {
+            String node, StrongRequest.Action action, @Nullable FencingToken fence) {
         List<StrongOutcome> outcomes = new ArrayList<>();
-        StrongRequest request = new StrongRequest(KEY, change, fence, TIMEOUT_NANOS);
+        StrongRequest request = new StrongRequest(KEY, action, fence, TIMEOUT_NANOS);
         troupe.node(node).strongKeys().strong(request, outcomes::add);
         return outcomes;
     }
 
-    private StrongOutcome done(String node, @Nullable Change change) {
-        return done(node, change, null);
+    private StrongOutcome done(String node, StrongRequest.Action action) {
+        return done(node, action, null);
     }
 
-    private StrongOutcome done(String node, @Nullable Change change, @Nullable FencingToken fence) {
-        List<StrongOutcome> outcomes = ask(node, change, fence);
+    private StrongOutcome done(
+            String node, StrongRequest.Action action, @Nullable FencingToken fence) {
+        List<StrongOutcome> outcomes = ask(node, action, fence);
         troupe.pass(TIMEOUT_NANOS / 1_000_000 + 100);
         assertThat(outcomes).hasSize(1);
         return outcomes.getFirst();
@@ -73,12 +75,13 @@ class StrongKeysTest {
 
     @Test
     void whatOneNodeWritesEveryNodeReads() {
-        assertThat(done("n1", null)).isEqualTo(Absent.ABSENT);
+        assertThat(done("n1", StrongRequest.Read.READ)).isEqualTo(Absent.ABSENT);
 
         for (String writer : NODES) {
             Version version = put(writer, Condition.Always.ALWAYS, writer);
             for (String reader : NODES) {
-                assertThat(done(reader, null)).isEqualTo(new Found(version, text(writer)));
+                assertThat(done(reader, StrongRequest.Read.READ))
+                        .isEqualTo(new Found(version, text(writer)));
             }
         }
     }
@@ -90,12 +93,13 @@ class StrongKeysTest {
         assertThat(done("n2", ifAbsent)).isEqualTo(new ConditionFailed(first));
 
         Version second = put("n3", new Condition.Unchanged(first), "two");
-        Change ifFirst = new Change(new Condition.Unchanged(first), null);
+        Change ifFirst = new Change(new Condition.Unchanged(first), Tombstone.TOMBSTONE);
         assertThat(done("n4", ifFirst)).isEqualTo(new ConditionFailed(second));
 
-        StrongOutcome deleted = done("n4", new Change(new Condition.Unchanged(second), null));
+        StrongOutcome deleted =
+                done("n4", new Change(new Condition.Unchanged(second), Tombstone.TOMBSTONE));
         assertThat(deleted).isInstanceOf(Changed.class);
-        assertThat(done("n1", null)).isEqualTo(Absent.ABSENT);
+        assertThat(done("n1", StrongRequest.Read.READ)).isEqualTo(Absent.ABSENT);
         assertThat(done("n2", ifFirst)).isEqualTo(new ConditionFailed(null));
         assertThat(put("n2", Condition.Absent.ABSENT, "three")).isNotIn(first, second);
     }
@@ -107,12 +111,14 @@ class StrongKeysTest {
         for (String reader : NODES) {
             FencingToken old = new FencingToken("lock", token);
             FencingToken taken = new FencingToken("lock", ++token);
-            assertThat(done(reader, null, taken)).isEqualTo(new Found(version, text("one")));
+            assertThat(done(reader, StrongRequest.Read.READ, taken))
+                    .isEqualTo(new Found(version, text("one")));
             for (String late : NODES) {
                 Change change = new Change(Condition.Always.ALWAYS, text("late"));
                 assertThat(done(late, change, old)).isEqualTo(new Fenced(taken));
-                assertThat(done(late, null, old)).isEqualTo(new Fenced(taken));
-                assertThat(done(late, null, taken)).isEqualTo(new Found(version, text("one")));
+                assertThat(done(late, StrongRequest.Read.READ, old)).isEqualTo(new Fenced(taken));
+                assertThat(done(late, StrongRequest.Read.READ, taken))
+                        .isEqualTo(new Found(version, text("one")));
             }
         }
     }
@@ -144,7 +150,8 @@ class StrongKeysTest {
             troupe.start(dead);
             troupe.pass(20);
 
-            assertThat(done(dead, null)).isEqualTo(new Found(version, text("without " + dead)));
+            assertThat(done(dead, StrongRequest.Read.READ))
+                    .isEqualTo(new Found(version, text("without " + dead)));
         }
     }
 
@@ -159,7 +166,7 @@ class StrongKeysTest {
                     List<StrongOutcome> written = ask(node, change);
                     troupe.pass(1_000);
                     assertThat(written).hasSize(1).first().isInstanceOf(Changed.class);
-                    List<StrongOutcome> read = ask(node, null);
+                    List<StrongOutcome> read = ask(node, StrongRequest.Read.READ);
                     troupe.pass(1_000);
                     assertThat(read).hasSize(1).first().isInstanceOf(Found.class);
                 }
@@ -178,7 +185,7 @@ class StrongKeysTest {
         put(primaries.getFirst(), Condition.Always.ALWAYS, "kept");
         primaries.subList(1, 3).forEach(troupe::crash);
 
-        StrongOutcome read = done(primaries.getFirst(), null);
+        StrongOutcome read = done(primaries.getFirst(), StrongRequest.Read.READ);
         StrongOutcome written =
                 done(primaries.getFirst(), new Change(Condition.Always.ALWAYS, text("lost")));
 
@@ -196,7 +203,7 @@ class StrongKeysTest {
         troupe.pass(1_000);
         for (int step = 0; step < 3; step++) {
             for (String node : NODES) {
-                assertThat(done(node, null))
+                assertThat(done(node, StrongRequest.Read.READ))
                         .as("%s at step %d", node, step)
                         .isInstanceOf(Found.class);
                 version = put(node, new Condition.Unchanged(version), node + " at " + step);
@@ -207,7 +214,8 @@ class StrongKeysTest {
             }
         }
         for (String node : List.of("n1", "n2", "n3", "n4", "n5")) {
-            assertThat(done(node, null)).isEqualTo(new Found(version, text("n4 at 2")));
+            assertThat(done(node, StrongRequest.Read.READ))
+                    .isEqualTo(new Found(version, text("n4 at 2")));
         }
     }
 

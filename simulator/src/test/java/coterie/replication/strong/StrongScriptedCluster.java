@@ -16,6 +16,8 @@ import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.CellScan;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Objects;
@@ -69,28 +71,31 @@ final class StrongScriptedCluster {
 
     /** A write without a condition; a delete where there is no value. */
     static Change write(@Nullable String value, @Nullable String requestId) {
-        Content content = value == null ? null : new Content("text/plain", value.getBytes(UTF_8));
+        Value content =
+                value == null
+                        ? Tombstone.TOMBSTONE
+                        : new Content("text/plain", value.getBytes(UTF_8));
         return new Change(Condition.Always.ALWAYS, content, requestId);
     }
 
     /** Sends a request, whose outcome will be in the list. */
     static List<StrongOutcome> send(
-            ScriptedCluster troupe, String node, String key, @Nullable Change change) {
+            ScriptedCluster troupe, String node, String key, StrongRequest.Action action) {
         List<StrongOutcome> outcomes = new ArrayList<>();
         troupe.node(node)
                 .strongKeys()
-                .strong(new StrongRequest(key(key), change, null, TIMEOUT_NANOS), outcomes::add);
+                .strong(new StrongRequest(key(key), action, null, TIMEOUT_NANOS), outcomes::add);
         return outcomes;
     }
 
     static StrongOutcome ask(
-            ScriptedCluster troupe, String node, String key, @Nullable Change change) {
-        return first(troupe, send(troupe, node, key, change));
+            ScriptedCluster troupe, String node, String key, StrongRequest.Action action) {
+        return first(troupe, send(troupe, node, key, action));
     }
 
     /** The key's value, or the name of the outcome. */
     static String read(ScriptedCluster troupe, String node, String key) {
-        StrongOutcome outcome = ask(troupe, node, key, null);
+        StrongOutcome outcome = ask(troupe, node, key, StrongRequest.Read.READ);
         return outcome instanceof StrongOutcome.Found found
                 ? new String(found.content().bytes(), UTF_8)
                 : outcome.getClass().getSimpleName();

@@ -12,7 +12,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ScriptedCluster;
 import coterie.replication.api.Failure;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
@@ -136,7 +135,8 @@ class TransactionsTest {
     @Test
     void writtenKeysGetOneVersionAndACheckedOneKeepsItsOwn() {
         change(troupe, "n1", "checked", "old");
-        StrongOutcome.Found checked = (StrongOutcome.Found) ask(troupe, "n1", "checked", null);
+        StrongOutcome.Found checked =
+                (StrongOutcome.Found) ask(troupe, "n1", "checked", StrongRequest.Read.READ);
 
         TransactionOutcome outcome =
                 transact(
@@ -228,7 +228,11 @@ class TransactionsTest {
         FencingToken newer = new FencingToken("lock", 2);
         String id = dieHolding(false, new FencingToken("lock", 1), put("a", "1"));
 
-        assertThat(request("n2", new StrongRequest(key("a"), null, newer, TIMEOUT_NANOS)))
+        assertThat(
+                        request(
+                                "n2",
+                                new StrongRequest(
+                                        key("a"), StrongRequest.Read.READ, newer, TIMEOUT_NANOS)))
                 .isEqualTo(StrongOutcome.Absent.ABSENT);
 
         assertThat(troupe.count(Event.TRANSACTION_ABORTED)).isOne();
@@ -459,7 +463,7 @@ class TransactionsTest {
         troupe.stop(proposer);
         StrongScriptedCluster.start(troupe, proposer);
         Runnable free = NoRoom.in(troupe.node(proposer));
-        List<RegisterOutcome> outcomes = new ArrayList<>();
+        List<StrongOutcome> outcomes = new ArrayList<>();
         StrongRequest cleanUp =
                 new StrongRequest(
                         key("large"),

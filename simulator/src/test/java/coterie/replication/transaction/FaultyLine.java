@@ -1,6 +1,5 @@
 package coterie.replication.transaction;
 
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.StrongRequest.Change;
@@ -11,9 +10,9 @@ import coterie.replication.register.RegisterState;
 import coterie.replication.register.Version;
 import coterie.replication.transaction.TransactionHistory.Kind;
 import coterie.ring.Key;
+import coterie.storage.version.Content;
 import java.util.HashMap;
 import java.util.Map;
-import java.util.Objects;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -27,7 +26,7 @@ final class FaultyLine {
     private final @Nullable Kind kind;
     private final TransactionWorld.Sending sending;
     private final IdealRegisters registers;
-    private final Map<Key, RegisterOutcome> remembered = new HashMap<>();
+    private final Map<Key, StrongOutcome> remembered = new HashMap<>();
 
     FaultyLine(
             TransactionFault fault,
@@ -40,14 +39,14 @@ final class FaultyLine {
         this.registers = registers;
     }
 
-    void carry(StrongRequest request, Version version, Consumer<RegisterOutcome> answer) {
+    void carry(StrongRequest request, Version version, Consumer<StrongOutcome> answer) {
         sending.arrive(
                 false,
                 () ->
                         answer.accept(
                                 switch (request.action()) {
-                                    case null -> read(request, version);
-                                    case StrongRequest.Inspect _ -> read(request, version);
+                                    case StrongRequest.Read _, StrongRequest.Inspect _ ->
+                                            read(request, version);
                                     case Change change when isRecord(request) ->
                                             record(request, change, version);
                                     case StrongRequest.Action action ->
@@ -59,9 +58,9 @@ final class FaultyLine {
         return request.key().bucket().equals(TransactionRecord.BUCKET);
     }
 
-    private RegisterOutcome read(StrongRequest request, Version version) {
-        RegisterOutcome truth = sending.apply(request, version);
-        RegisterOutcome first = remembered.computeIfAbsent(request.key(), _ -> truth);
+    private StrongOutcome read(StrongRequest request, Version version) {
+        StrongOutcome truth = sending.apply(request, version);
+        StrongOutcome first = remembered.computeIfAbsent(request.key(), _ -> truth);
         return switch (fault) {
             case READS_ONCE -> kind == Kind.SNAPSHOT ? first : truth;
             case TRUSTS_PENDING ->
@@ -73,29 +72,28 @@ final class FaultyLine {
                             : truth;
             case GONE_MEANS_ABORTED -> kind == Kind.READ ? first : truth;
             case SHOWS_UNDECIDED ->
-                    kind == Kind.READ && truth instanceof RegisterOutcome.Seen seen
+                    kind == Kind.READ && truth instanceof StrongOutcome.Unresolved seen
                             ? StrongOutcome.of(seen.state().resolved(true))
                             : truth;
             case BLANK_IS_UNCHANGED ->
-                    truth instanceof RegisterOutcome.Seen seen
+                    truth instanceof StrongOutcome.Unresolved seen
                                     && !seen.state().isPresent()
                                     && seen.state().intent() == null
-                            ? new RegisterOutcome.Seen(
+                            ? new StrongOutcome.Unresolved(
                                     new IdealRegisters().state(request.key()), seen.epoch())
                             : truth;
             default -> truth;
         };
     }
 
-    private RegisterOutcome record(StrongRequest request, Change change, Version version) {
-        TransactionRecord record =
-                TransactionRecord.decode(Objects.requireNonNull(change.content()));
+    private StrongOutcome record(StrongRequest request, Change change, Version version) {
+        TransactionRecord record = TransactionRecord.decode((Content) change.value());
         boolean isAbort = record.status() == TransactionRecord.Undecided.ABORTED;
         boolean isRejection = !record.isOpen() && !isAbort && !record.isCommitted();
         if ((fault == TransactionFault.RUNS_AGAIN && record.isOpen())
                 || (fault == TransactionFault.COMMITS_UNASKED && record.isCommitted())) {
             return sending.apply(
-                    with(request, new Change(Condition.Always.ALWAYS, change.content())), version);
+                    with(request, new Change(Condition.Always.ALWAYS, change.value())), version);
         }
         if ((fault == TransactionFault.REFUSES_LIGHTLY && isRejection)
                 || (fault == TransactionFault.STEALS_UNDECIDED && isAbort)) {
@@ -113,7 +111,7 @@ final class FaultyLine {
         return sending.apply(request, version);
     }
 
-    private RegisterOutcome change(
+    private StrongOutcome change(
             StrongRequest request, StrongRequest.Action action, Version version) {
         RegisterState before = registers.state(request.key());
         Intent there = before.intent();
@@ -148,7 +146,7 @@ final class FaultyLine {
     }
 
     /** Acknowledges a change that is still on its way. */
-    private RegisterOutcome assumed(StrongRequest request, Version version) {
+    private StrongOutcome assumed(StrongRequest request, Version version) {
         sending.arrive(
                 false,
                 () -> {

@@ -14,6 +14,7 @@ import coterie.replication.register.OrderSearch;
 import coterie.replication.register.Version;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -75,11 +76,12 @@ public final class TransactionHistory {
                         listener.accept(outcome);
                     };
             Part first = parts.getFirst();
-            Content content = first.next() instanceof Content value ? value : null;
-            StrongRequest.Change change =
+            StrongRequest.Action action =
                     kind == Kind.WRITE
-                            ? new StrongRequest.Change(first.condition(), content)
-                            : null;
+                            ? new StrongRequest.Change(
+                                    first.condition(),
+                                    Objects.requireNonNullElse(first.next(), Tombstone.TOMBSTONE))
+                            : StrongRequest.Read.READ;
             switch (kind) {
                 case SNAPSHOT ->
                         keys.snapshot(TransactionWorkload.KEYS, timeoutNanos, heard::accept);
@@ -89,7 +91,7 @@ public final class TransactionHistory {
                                 heard::accept);
                 case READ, WRITE ->
                         keys.strong(
-                                new StrongRequest(first.key(), change, null, timeoutNanos),
+                                new StrongRequest(first.key(), action, null, timeoutNanos),
                                 heard::accept);
             }
         }

@@ -5,7 +5,6 @@ import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
-import coterie.replication.api.RegisterOutcome;
 import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
@@ -184,9 +183,9 @@ final class TransactionWorld {
                             TransactionWorld.this::nextVersion);
         }
 
-        private void ask(StrongRequest request, Consumer<RegisterOutcome> listener) {
+        private void ask(StrongRequest request, Consumer<StrongOutcome> listener) {
             boolean[] isAnswered = {false};
-            Consumer<RegisterOutcome> once =
+            Consumer<StrongOutcome> once =
                     outcome -> {
                         if (!isAnswered[0]) {
                             isAnswered[0] = true;
@@ -222,7 +221,7 @@ final class TransactionWorld {
             time.later(isLate ? lateDelay() : delay(), step);
         }
 
-        RegisterOutcome apply(StrongRequest request, Version version) {
+        StrongOutcome apply(StrongRequest request, Version version) {
             RegisterResult outcome = registers.apply(request.key(), request.wish(() -> version));
             if (!request.isRead()) {
                 time.later(delay(), () -> forgetIfDue(request.key()));
@@ -236,9 +235,9 @@ final class TransactionWorld {
                     request,
                     outcome -> {
                         switch (outcome) {
-                            case StrongOutcome ended -> listener.accept(ended);
-                            case RegisterOutcome.Seen held ->
+                            case StrongOutcome.Unresolved held ->
                                     transactions.resume(request, held, listener);
+                            default -> listener.accept(outcome);
                         }
                     });
         }

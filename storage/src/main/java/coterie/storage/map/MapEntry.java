@@ -33,11 +33,11 @@ public record MapEntry(Kind kind, String field, String text, BigInteger total, l
 
         private static final List<Kind> ALL = List.of(values());
 
-        void encode(Output out) {
+        public void encode(Output out) {
             out.u8(ALL.indexOf(this));
         }
 
-        static Kind decode(Input in) throws MalformedException {
+        public static Kind decode(Input in) throws MalformedException {
             int number = in.u8();
             if (number >= ALL.size()) {
                 throw new MalformedException("an entry of the unknown kind " + number);

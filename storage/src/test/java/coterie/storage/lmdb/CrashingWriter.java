@@ -245,7 +245,7 @@ final class CrashingWriter {
                 new ArrayList<>(List.of(new CommitStep(new Slot.Own(key), update, listener)));
         if (update instanceof CoordinatedWrite write && isHinted(key.toString())) {
             Slot hint = new Slot.Hint(ABSENT, key);
-            steps.add(new CommitStep(hint, new StoreWriteAsHint(write.value()), _ -> {}));
+            steps.add(new CommitStep(hint, new StoreWriteAsHint(write), _ -> {}));
         }
         engine.update(steps);
     }

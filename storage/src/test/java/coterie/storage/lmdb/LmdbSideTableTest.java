@@ -110,7 +110,7 @@ final class LmdbSideTableTest {
             shop.engine.update(
                     List.of(
                             new CommitStep(new Slot.Own(KEY), write, ended::complete),
-                            new CommitStep(HINT, new StoreWriteAsHint(write.value()), _ -> {})));
+                            new CommitStep(HINT, new StoreWriteAsHint(write), _ -> {})));
             ended.join();
             assertThat(readWithHints(shop)).isEqualTo(shop.read(KEY));
         }
