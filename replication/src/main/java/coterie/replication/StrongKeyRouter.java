@@ -85,7 +85,8 @@ record StrongKeyRouter(ClusterView cluster, Shards shards, CollectionGate gate, 
                     } else {
                         rejected.accept(
                                 new Failure.NotReady(
-                                        "strong keys are available once every member runs a version that supports them"));
+                                        "strong keys are available once every member"
+                                                + " runs a version that supports them"));
                     }
                 });
     }

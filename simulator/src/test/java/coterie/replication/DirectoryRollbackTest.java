@@ -3,7 +3,7 @@ package coterie.replication;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.agreed.Command;
-import coterie.replication.message.WitnessReply;
+import coterie.replication.message.RollbackMessage.WitnessReply;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.NodeSettings;
 import coterie.ring.Key;

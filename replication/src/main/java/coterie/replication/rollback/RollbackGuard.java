@@ -1,8 +1,8 @@
 package coterie.replication.rollback;
 
-import coterie.replication.message.PositionReport;
-import coterie.replication.message.WitnessReply;
-import coterie.replication.message.WitnessRequest;
+import coterie.replication.message.RollbackMessage.PositionReport;
+import coterie.replication.message.RollbackMessage.WitnessReply;
+import coterie.replication.message.RollbackMessage.WitnessRequest;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.StateStore;

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.replication.message.PeerRequest.ReadRange;
+import coterie.replication.message.RollbackMessage.WitnessReply;
+import coterie.replication.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

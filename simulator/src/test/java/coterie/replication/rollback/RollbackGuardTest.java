@@ -3,9 +3,9 @@ package coterie.replication.rollback;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.message.Message;
-import coterie.replication.message.PositionReport;
-import coterie.replication.message.WitnessReply;
-import coterie.replication.message.WitnessRequest;
+import coterie.replication.message.RollbackMessage.PositionReport;
+import coterie.replication.message.RollbackMessage.WitnessReply;
+import coterie.replication.message.RollbackMessage.WitnessRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.simulator.FakeEnvironment;

@@ -5,8 +5,8 @@ import static coterie.replication.strong.StrongScriptedCluster.read;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.ScriptedCluster;
-import coterie.replication.message.PositionReport;
-import coterie.replication.message.WitnessRequest;
+import coterie.replication.message.RollbackMessage.PositionReport;
+import coterie.replication.message.RollbackMessage.WitnessRequest;
 import coterie.replication.shard.Event;
 import coterie.ring.RingChange;
 import java.util.List;

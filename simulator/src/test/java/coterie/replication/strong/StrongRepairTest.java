@@ -19,7 +19,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongStatus;
 import coterie.replication.message.RegisterRequest;
-import coterie.replication.message.WitnessReply;
+import coterie.replication.message.RollbackMessage.WitnessReply;
 import coterie.replication.register.Register;
 import coterie.ring.Epoch;
 import coterie.ring.Member;
