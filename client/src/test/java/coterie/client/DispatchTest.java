@@ -17,6 +17,8 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
 import java.util.concurrent.Semaphore;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
@@ -36,17 +38,19 @@ class DispatchTest {
 
     private final List<HttpServer> nodes = new ArrayList<>();
     private final Semaphore gate = new Semaphore(0);
+    private final ExecutorService handlers = Executors.newCachedThreadPool();
 
     @AfterEach
     void stop() {
         gate.release(10_000);
         nodes.forEach(node -> node.stop(0));
+        handlers.shutdown();
     }
 
     private String node(HttpHandler handler) throws IOException {
         HttpServer node =
                 HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
-        node.setExecutor(Thread::startVirtualThread);
+        node.setExecutor(handlers);
         node.createContext("/", handler);
         node.start();
         nodes.add(node);
@@ -81,7 +85,7 @@ class DispatchTest {
 
     @Test
     void aFrozenNodeOccupiesOnlyItsShareOfTheConnections() throws IOException {
-        String frozen = node(_ -> gate.acquireUninterruptibly());
+        String frozen = node(exchange -> gate.acquireUninterruptibly());
         String healthy = node(exchange -> respond(exchange, 204, ""));
         Semaphore done = new Semaphore(0);
         try (Coterie client =
@@ -90,7 +94,7 @@ class DispatchTest {
                         .timeout(Duration.ofMinutes(5))
                         .build()) {
             for (int i = 0; i < 40; i++) {
-                var _ = client.send(READ).thenRun(done::release);
+                var unused = client.send(READ).thenRun(done::release);
             }
             done.acquireUninterruptibly(37);
         }
@@ -105,8 +109,8 @@ class DispatchTest {
             assertThat(
                             Stream.generate(() ->
                                             client.send(READ)
-                                                    .thenApply(
-                                                            _ -> client.send(READ).join().status()))
+                                                    .thenApply(first ->
+                                                            client.send(READ).join().status()))
                                     .limit(40)
                                     .toList())
                     .allMatch(status -> status.join() == 204);
