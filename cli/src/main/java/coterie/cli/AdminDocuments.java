@@ -24,7 +24,7 @@ final class AdminDocuments {
     private AdminDocuments() {}
 
     static <T> T read(byte[] json, Class<T> type) {
-        JsonNode tree = KeyPages.parse(json);
+        JsonNode tree = ResponseJson.parse(json);
         try {
             if (tree.isObject()) {
                 return MAPPER.treeToValue(tree, type);

@@ -127,7 +127,7 @@ final class ApiClient {
     }
 
     JsonNode document(String target) {
-        return KeyPages.parse(get(target).successful().body());
+        return ResponseJson.parse(get(target).successful().body());
     }
 
     /**
@@ -333,7 +333,7 @@ final class ApiClient {
         if (response.status() == 404) {
             return; // An old node. It still checks each request.
         }
-        JsonNode caller = KeyPages.parse(response.body());
+        JsonNode caller = ResponseJson.parse(response.body());
         List<Grant> grants = new ArrayList<>();
         caller.path("roles").forEach(text -> grants.add(Grant.parse(text.asText())));
         for (String bucket : buckets) {
@@ -370,7 +370,7 @@ final class ApiClient {
         ApiResponse safety = get("/v1/cluster/safety");
         long hints = 0;
         if (safety.status() == 200) {
-            for (JsonNode node : KeyPages.parse(safety.body()).path("nodes")) {
+            for (JsonNode node : ResponseJson.parse(safety.body()).path("nodes")) {
                 for (JsonNode target : node.path("hints")) {
                     hints += target.path("hints").asLong();
                 }
@@ -386,7 +386,7 @@ final class ApiClient {
 
     private JsonNode properties(String bucket, Map<String, String> headers) {
         String name = PercentEncoding.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
-        return KeyPages.parse(
+        return ResponseJson.parse(
                 request("GET", "/v1/buckets/" + name, headers, null).successful().body());
     }
 

@@ -43,7 +43,7 @@ final class Batches {
 
         ProblemException problem() {
             byte[] document =
-                    KeyPages.parse(line)
+                    ResponseJson.parse(line)
                             .path("problem")
                             .toString()
                             .getBytes(StandardCharsets.UTF_8);

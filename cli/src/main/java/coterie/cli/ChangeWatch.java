@@ -46,13 +46,7 @@ final class ChangeWatch {
         this.given = api;
         this.epoch = plan.epoch();
         this.nodes.add(api);
-        this.isTerminal = isTerminal();
-    }
-
-    @SuppressWarnings("SystemConsoleNull") // since JDK 25 it is null again where there is none
-    static boolean isTerminal() {
-        var console = System.console();
-        return console != null && console.isTerminal();
+        this.isTerminal = StandardOutput.isTerminal();
     }
 
     /** The exit status: 0 where it has come to what was wished, 1 where it was undone. */

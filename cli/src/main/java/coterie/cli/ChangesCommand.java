@@ -65,7 +65,7 @@ final class ChangesCommand implements Subcommand {
         // The first request is not retried for long, so that a wrong URL is reported.
         for (boolean persists = false; true; persists = follows) {
             byte[] body = page(api, target, wait, cursor, persists);
-            JsonNode page = KeyPages.parse(body);
+            JsonNode page = ResponseJson.parse(body);
             cursor = page.path("cursor").asText();
             boolean isCaughtUp = page.path("caughtUp").asBoolean();
             boolean isLast = isCaughtUp && !follows;

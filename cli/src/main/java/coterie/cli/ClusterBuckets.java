@@ -79,7 +79,7 @@ final class ClusterBuckets {
     /** For a cluster behind a load balancer or a tunnel. Returns whether the list is complete. */
     private boolean askThroughGivenNode() throws InterruptedException {
         ApiClient.ApiResponse first = any.get("/v1/buckets");
-        if (first.status() != 200 || !KeyPages.parse(first.body()).has("buckets")) {
+        if (first.status() != 200 || !ResponseJson.parse(first.body()).has("buckets")) {
             return false;
         }
         // The first response may lack a bucket that was created just before the export.

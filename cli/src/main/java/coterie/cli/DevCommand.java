@@ -120,7 +120,7 @@ final class DevCommand implements Subcommand {
         Logging.flush();
         System.out.println("ready " + String.join(" ", cluster.urls()));
         System.out.flush();
-        if (ChangeWatch.isTerminal()) {
+        if (StandardOutput.isTerminal()) {
             printFirstSteps(cluster.urls());
         }
         Thread prompt = new Thread(() -> takeCommands(cluster, end), "prompt");

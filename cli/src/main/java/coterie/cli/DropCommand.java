@@ -156,7 +156,7 @@ final class DropCommand implements Subcommand {
             }
             boolean isTransient = response.status() == 429 || response.status() == 503;
             if (!isTransient) {
-                JsonNode page = KeyPages.parse(response.successful().body());
+                JsonNode page = ResponseJson.parse(response.successful().body());
                 if (!page.has("deleted")) {
                     throw ProblemException.badResponse(
                             "the response has no number of deleted keys", null);
@@ -184,7 +184,7 @@ final class DropCommand implements Subcommand {
     /** How many keys a failed page deleted. A proxy's error page says nothing of that. */
     private static long deletedBefore(ApiClient.ApiResponse failure) {
         return "application/problem+json".equals(failure.contentType())
-                ? KeyPages.parse(failure.body()).path("deleted").asLong()
+                ? ResponseJson.parse(failure.body()).path("deleted").asLong()
                 : 0;
     }
 

@@ -24,7 +24,7 @@ record DynamoClient(ApiClient api) {
                         "application/x-amz-json-1.0");
         ApiClient.ApiResponse response =
                 api.request("POST", "/", headers, json.toString().getBytes(UTF_8));
-        return KeyPages.parse(response.successful().body());
+        return ResponseJson.parse(response.successful().body());
     }
 
     static ObjectNode object() {

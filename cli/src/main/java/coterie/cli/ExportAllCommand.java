@@ -189,7 +189,9 @@ final class ExportAllCommand implements Subcommand {
         ApiClient.ApiResponse probe =
                 api.request("GET", part.space().path(part.bucket()) + "?limit=1", headers, null);
         int replicas =
-                probe.status() == 503 ? KeyPages.parse(probe.body()).path("required").asInt() : 0;
+                probe.status() == 503
+                        ? ResponseJson.parse(probe.body()).path("required").asInt()
+                        : 0;
         if (replicas == 0) {
             probe.successful();
             return "all";

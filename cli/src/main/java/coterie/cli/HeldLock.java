@@ -103,7 +103,7 @@ final class HeldLock {
     }
 
     private static Grant grant(ApiClient.ApiResponse answer, long sentNanos) {
-        JsonNode document = KeyPages.parse(answer.body());
+        JsonNode document = ResponseJson.parse(answer.body());
         if (!document.has("token") || !document.has("ttl")) {
             throw ProblemException.badResponse("the response has no fencing token", null);
         }

@@ -5,7 +5,6 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.core.JsonToken;
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
 import coterie.http.edge.Json;
 import coterie.http.keys.EmbeddedValue;
 import java.io.IOException;
@@ -23,8 +22,6 @@ import picocli.CommandLine.Parameters;
 final class KeyPages {
 
     private static final int PAGE_KEYS = 1_000;
-
-    private static final JsonMapper MAPPER = JsonMapper.builder().build();
 
     @Option(
             names = "--prefix",
@@ -73,7 +70,7 @@ final class KeyPages {
                 target.append("&after=").append(KeyParameters.encoded(after));
             }
             JsonNode document =
-                    parse(
+                    ResponseJson.parse(
                             client.request("GET", target.toString(), headers, null)
                                     .successful()
                                     .body());
@@ -116,13 +113,5 @@ final class KeyPages {
             }
         }
         return next;
-    }
-
-    static JsonNode parse(byte[] json) {
-        try {
-            return MAPPER.readTree(json);
-        } catch (IOException e) {
-            throw ProblemException.badResponse("the response is not JSON", e);
-        }
     }
 }

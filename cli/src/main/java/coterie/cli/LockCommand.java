@@ -29,6 +29,8 @@ import picocli.CommandLine.Spec;
         mixinStandardHelpOptions = true)
 final class LockCommand implements Subcommand {
 
+    private static volatile boolean ownsProcess;
+
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
@@ -68,6 +70,14 @@ final class LockCommand implements Subcommand {
             description = "the command to run and its arguments; write -- before it")
     private List<String> guarded = List.of();
 
+    /**
+     * Lets the command handle this process's signals and adopt orphans, which it must not do inside
+     * another program.
+     */
+    static void ownProcess() {
+        ownsProcess = true;
+    }
+
     @Override
     public Integer call() throws IOException, InterruptedException {
         time("--ttl", ttl);
@@ -75,7 +85,7 @@ final class LockCommand implements Subcommand {
         ApiClient api = client.client();
         // Both are prepared first, so that they use up none of the lock's time.
         try (Watchdog watchdog = Watchdog.start();
-                ProcessTree processes = new ProcessTree()) {
+                ProcessTree processes = new ProcessTree(ownsProcess)) {
             HeldLock lock = HeldLock.take(api, name, owner == null ? process() : owner, ttl, wait);
             return run(new GuardedCommand(processes, watchdog, lock), lock.token());
         }

@@ -53,17 +53,7 @@ public final class Main implements Runnable {
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
 
-    private static volatile boolean ownsProcess;
-
     private Main() {}
-
-    /**
-     * False if the commands run inside another program, whose signals and children they leave
-     * alone.
-     */
-    static boolean ownsProcess() {
-        return ownsProcess;
-    }
 
     @Override
     public void run() {
@@ -82,7 +72,7 @@ public final class Main implements Runnable {
                             + "' is not in UTF-8, or Java runs without a UTF-8 locale, such as LC_ALL=C.UTF-8");
             System.exit(USAGE);
         }
-        ownsProcess = true;
+        LockCommand.ownProcess();
         int status = run(args);
         ApiClient.closeAll();
         System.exit(status);
@@ -157,7 +147,7 @@ public final class Main implements Runnable {
                         new CompactCommand(),
                         new RecoverCommand(),
                         new ConfigCommand(),
-                        new PrepareCommand(),
+                        new PrepareCommand(Main::run),
                         new TokenCommand(),
                         new HelpCommand(),
                         new VersionCommand());

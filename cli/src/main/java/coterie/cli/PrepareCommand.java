@@ -2,6 +2,7 @@ package coterie.cli;
 
 import java.util.List;
 import java.util.Map;
+import java.util.function.ToIntFunction;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
@@ -26,6 +27,15 @@ final class PrepareCommand implements Subcommand {
             description = "the nodes of the temporary cluster")
     private List<String> urls = List.of();
 
+    private final ToIntFunction<String[]> runner;
+
+    /**
+     * @param runner runs a command line and returns its exit status
+     */
+    PrepareCommand(ToIntFunction<String[]> runner) {
+        this.runner = runner;
+    }
+
     @Override
     public Integer call() {
         if (urls.isEmpty()) {
@@ -34,7 +44,7 @@ final class PrepareCommand implements Subcommand {
         }
         for (String command :
                 List.of("put b k value", "get b k", "keys b", "delete b k", "status")) {
-            int status = Main.run((command + " --url " + urls.getFirst()).split(" ", -1));
+            int status = runner.applyAsInt((command + " --url " + urls.getFirst()).split(" ", -1));
             if (status != 0) {
                 return status;
             }

@@ -22,7 +22,7 @@ final class ProcessTree implements AutoCloseable {
     private static final int ENDED_BY_SIGTERM = 128 + 15;
     private static final int MAX_KILL_ROUNDS = 100;
 
-    private final boolean adopts = Main.ownsProcess() && LinuxProcess.adoptOrphans();
+    private final boolean adopts;
 
     /** An idle child that shows whether a signal went to the whole process group. */
     private final @Nullable Process witness;
@@ -36,7 +36,8 @@ final class ProcessTree implements AutoCloseable {
     private long commandPid;
     private long scannedNanos = System.nanoTime();
 
-    ProcessTree() throws IOException {
+    ProcessTree(boolean ownsProcess) throws IOException {
+        adopts = ownsProcess && LinuxProcess.adoptOrphans();
         if (adopts) {
             LinuxProcess.surviveSignals();
         }

@@ -43,6 +43,12 @@ final class StandardOutput implements AutoCloseable {
         }
     }
 
+    @SuppressWarnings("SystemConsoleNull") // since JDK 25 it is null again where there is none
+    static boolean isTerminal() {
+        var console = System.console();
+        return console != null && console.isTerminal();
+    }
+
     @Override
     public void close() {
         try {

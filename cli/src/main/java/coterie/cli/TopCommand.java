@@ -75,7 +75,7 @@ final class TopCommand implements Subcommand {
                 rows.add(Row.of(id, before.get(id), now.get(id)));
             }
             System.out.print(
-                    ChangeWatch.isTerminal() ? "\u001b[H\u001b[2J" : shown > 0 ? "\n" : "");
+                    StandardOutput.isTerminal() ? "\u001b[H\u001b[2J" : shown > 0 ? "\n" : "");
             lines(rows).forEach(System.out::println);
             obstacles.values().forEach(text -> System.err.println("coterie: warning: " + text));
             StandardOutput.check();

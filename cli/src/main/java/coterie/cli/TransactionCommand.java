@@ -77,7 +77,9 @@ final class TransactionCommand implements Subcommand {
                 ApiClient.ApiResponse answer = api.request("PUT", target, headers, body);
                 if (isFinal(answer.status())) {
                     System.out.println(
-                            KeyPages.parse(answer.successful().body()).path("version").asText());
+                            ResponseJson.parse(answer.successful().body())
+                                    .path("version")
+                                    .asText());
                     return ExitStatus.DONE.code();
                 }
                 trouble = String.valueOf(ProblemException.of(answer).getMessage());

@@ -29,7 +29,7 @@ final class TrustCommand implements Subcommand {
     public Integer call() {
         String path = ChangeCommand.ChangeCall.path(id) + "/trust";
         JsonNode awaited =
-                KeyPages.parse(
+                ResponseJson.parse(
                                 client.client()
                                         .request("POST", path, Map.of(), new byte[0])
                                         .successful()

@@ -80,7 +80,7 @@ class AccessKeysTest {
         HttpResponse<byte[]> response =
                 http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
         assertThat(response.version()).isEqualTo(HttpClient.Version.HTTP_2);
-        return KeyPages.parse(response.body());
+        return ResponseJson.parse(response.body());
     }
 
     private static JsonNode accessKey(String token) throws Exception {

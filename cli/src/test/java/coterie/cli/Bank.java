@@ -74,7 +74,8 @@ final class Bank implements AutoCloseable {
                         .mapToObj(i -> "{'bucket':'bank','key':'a" + i + "'}")
                         .collect(Collectors.joining(","));
         JsonNode accounts =
-                KeyPages.parse(insist(random, "POST", "/v1/snapshot", entries).successful().body())
+                ResponseJson.parse(
+                                insist(random, "POST", "/v1/snapshot", entries).successful().body())
                         .path("keys");
         assertThat(accounts.findValues("json").stream().mapToInt(JsonNode::asInt).sum())
                 .as("the sum of %s", accounts)

@@ -66,7 +66,7 @@ class ChangesEndToEndTest {
     }
 
     private static JsonNode members(ApiClient client) {
-        return KeyPages.parse(client.get("/v1/cluster").successful().body()).get("members");
+        return ResponseJson.parse(client.get("/v1/cluster").successful().body()).get("members");
     }
 
     private static void run(String[] options, String... arguments) {

@@ -116,7 +116,9 @@ class CommandsTest {
         assertThat(both.status()).isZero();
         assertThat(both.out()).contains("\"text\":\"one\"", "\"text\":\"two\"");
         String context =
-                KeyPages.parse(both.out().getBytes(StandardCharsets.UTF_8)).get("context").asText();
+                ResponseJson.parse(both.out().getBytes(StandardCharsets.UTF_8))
+                        .get("context")
+                        .asText();
         assertThat(run("put", "b", "s", "both", "--context", context).status()).isZero();
         assertThat(run("get", "b", "s").out()).isEqualTo("both");
         assertThat(run("put", "b", "other", "x", "--context", context).err())
@@ -317,7 +319,7 @@ class CommandsTest {
     void aRoundThatIsAskedForComparesEveryPartitionWithEveryPeer() {
         ApiClient client = new ApiClient(cluster.urls().getFirst());
         int round =
-                KeyPages.parse(
+                ResponseJson.parse(
                                 client.request("POST", "/v1/anti-entropy", Map.of(), null)
                                         .successful()
                                         .body())
@@ -326,7 +328,7 @@ class CommandsTest {
         PartitionableCluster.await(
                 "the round is over",
                 () -> {
-                    JsonNode now = KeyPages.parse(client.get("/v1/anti-entropy").body());
+                    JsonNode now = ResponseJson.parse(client.get("/v1/anti-entropy").body());
                     return now.get("round").asInt() == round
                             && !now.get("running").asBoolean()
                             && now.get("exchangesDone").asInt() == 2 * 64;

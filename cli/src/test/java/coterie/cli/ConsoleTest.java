@@ -19,7 +19,7 @@ import org.openqa.selenium.Keys;
 class ConsoleTest extends ConsoleFixture {
 
     private JsonNode whereIs(String bucket, String key) {
-        return KeyPages.parse(
+        return ResponseJson.parse(
                 cluster.api(0)
                         .get("/v1/cluster/preference-list?bucket=" + bucket + "&key=" + key)
                         .body());

@@ -40,7 +40,7 @@ final class ExpectedContents {
     private int requests;
 
     ExpectedContents(Path directory, List<String> urls) throws IOException {
-        this.expected = KeyPages.parse(Files.readAllBytes(directory.resolve("expected.json")));
+        this.expected = ResponseJson.parse(Files.readAllBytes(directory.resolve("expected.json")));
         this.nodes = urls.stream().map(ApiClient::new).toList();
     }
 
@@ -61,7 +61,7 @@ final class ExpectedContents {
                     .containsExactlyInAnyOrderElementsOf(
                             absent.contains(key.getKey()) ? List.of() : texts(key.getValue()));
         }
-        JsonNode bucket = KeyPages.parse(send("GET", "/v1/buckets/lww", Map.of(), null).body());
+        JsonNode bucket = ResponseJson.parse(send("GET", "/v1/buckets/lww", Map.of(), null).body());
         assertThat(bucket.path("n").asInt()).isEqualTo(2);
         assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
     }
@@ -83,7 +83,7 @@ final class ExpectedContents {
         assertThat(send("PUT", "/v1/strong/bank/guarded", stale, "0").status()).isEqualTo(412);
         ApiClient.ApiResponse lock =
                 send("POST", "/v1/locks/audit", Map.of(), "{\"owner\":\"c\",\"wait\":\"5s\"}");
-        assertThat(KeyPages.parse(lock.successful().body()).path("token").asLong())
+        assertThat(ResponseJson.parse(lock.successful().body()).path("token").asLong())
                 .isGreaterThan(2);
 
         Map<String, String> context =
@@ -104,7 +104,7 @@ final class ExpectedContents {
             return List.of(digest(response.body()));
         }
         List<String> digests = new ArrayList<>();
-        for (JsonNode sibling : KeyPages.parse(response.body()).required("siblings")) {
+        for (JsonNode sibling : ResponseJson.parse(response.body()).required("siblings")) {
             if (!sibling.path("deleted").asBoolean()) {
                 List<JsonNode> fields =
                         Stream.of("contentType", "json", "text", "base64")

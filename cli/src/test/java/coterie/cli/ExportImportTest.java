@@ -156,7 +156,7 @@ class ExportImportTest {
     private static List<String> siblings(String bucket, byte[] key) {
         Map<String, String> headers = Map.of("Accept", ApiClient.OBJECT_DOCUMENT);
         JsonNode document =
-                KeyPages.parse(
+                ResponseJson.parse(
                         client.request(
                                         "GET",
                                         KeySpacePath.ORDINARY.path(bucket, key),

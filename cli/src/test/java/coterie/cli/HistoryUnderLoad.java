@@ -235,7 +235,7 @@ final class HistoryUnderLoad implements AutoCloseable {
             return 0;
         }
         long greatest = 0;
-        for (JsonNode sibling : KeyPages.parse(bytes(answer)).path("siblings")) {
+        for (JsonNode sibling : ResponseJson.parse(bytes(answer)).path("siblings")) {
             greatest = Math.max(greatest, Long.parseLong(sibling.path("text").asText()));
         }
         return greatest;

@@ -88,7 +88,7 @@ class IdentityProcessesTest {
     }
 
     private JsonNode document(int place, String path) {
-        return KeyPages.parse(client(place).get(path).successful().body());
+        return ResponseJson.parse(client(place).get(path).successful().body());
     }
 
     private void copy(String from, String to) {

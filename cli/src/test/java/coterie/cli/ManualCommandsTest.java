@@ -196,7 +196,7 @@ class ManualCommandsTest {
     /** Where the nodes of dev hear each other, by what the pages say. */
     private Map<String, String> peers() {
         String url = "http://" + here.get("127.0.0.1:8101");
-        JsonNode cluster = KeyPages.parse(new ApiClient(url).get("/v1/cluster").body());
+        JsonNode cluster = ResponseJson.parse(new ApiClient(url).get("/v1/cluster").body());
         Map<String, String> peers = new LinkedHashMap<>();
         for (JsonNode member : cluster.path("members")) {
             String number = member.path("id").asText().substring(1);

@@ -45,7 +45,7 @@ class ObservingTest {
                         .join()
                         .successful()
                         .header("Coterie-Explanation");
-        return KeyPages.parse(Objects.requireNonNull(header).getBytes(UTF_8));
+        return ResponseJson.parse(Objects.requireNonNull(header).getBytes(UTF_8));
     }
 
     private static List<String> steps(JsonNode explanation) {
@@ -233,7 +233,7 @@ class ObservingTest {
             }
 
             assertThat(Files.readAllLines(audit))
-                    .map(line -> KeyPages.parse(line.getBytes(UTF_8)))
+                    .map(line -> ResponseJson.parse(line.getBytes(UTF_8)))
                     .map(line ->
                             line.at("/mdc/caller").asText()
                                     + " "

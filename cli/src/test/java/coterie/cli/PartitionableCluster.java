@@ -205,7 +205,7 @@ final class PartitionableCluster implements AutoCloseable {
 
     /** A document that the node gives. */
     JsonNode document(int node, String path) {
-        return KeyPages.parse(client(node).get(path).successful().body());
+        return ResponseJson.parse(client(node).get(path).successful().body());
     }
 
     /** Whether one node holds the other for reachable. */

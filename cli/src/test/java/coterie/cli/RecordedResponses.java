@@ -26,7 +26,7 @@ final class RecordedResponses {
     private final ApiClient api;
 
     RecordedResponses(Path directory, String url) throws IOException {
-        this.recorded = KeyPages.parse(Files.readAllBytes(directory.resolve("expected.json")));
+        this.recorded = ResponseJson.parse(Files.readAllBytes(directory.resolve("expected.json")));
         this.api = new ApiClient(url);
     }
 
@@ -76,7 +76,7 @@ final class RecordedResponses {
                 call(request.get(0).asText(), request.get(1).asText(), headers, body);
         assertThat(response.status()).as("%s", request).isEqualTo(entry.at("/1/0").asInt());
         if (response.status() <= 300) {
-            JsonNode actual = KeyPages.parse(response.body());
+            JsonNode actual = ResponseJson.parse(response.body());
             assertThat(matches(entry.at("/1/1"), actual, "", ignored))
                     .as("%s now returns %s", entry, actual)
                     .isTrue();
@@ -107,7 +107,7 @@ final class RecordedResponses {
     }
 
     private JsonNode get(String path, Map<String, String> headers) {
-        return KeyPages.parse(call("GET", path, headers, null).successful().body());
+        return ResponseJson.parse(call("GET", path, headers, null).successful().body());
     }
 
     /** Retries while the nodes recover. */

@@ -62,7 +62,7 @@ class RecoverTest {
     }
 
     private JsonNode document(int node, String path) {
-        return KeyPages.parse(client(node).get(path).successful().body());
+        return ResponseJson.parse(client(node).get(path).successful().body());
     }
 
     private int setN(int node, int n, int millis) {

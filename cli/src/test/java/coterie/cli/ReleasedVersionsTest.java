@@ -55,7 +55,7 @@ class ReleasedVersionsTest {
         unpack("0.1.0");
         SortedMap<String, SortedSet<String>> expected = new TreeMap<>();
         for (String line : Files.readAllLines(dir.resolve("expected.jsonl"))) {
-            JsonNode record = KeyPages.parse(line.getBytes(StandardCharsets.UTF_8));
+            JsonNode record = ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8));
             SortedSet<String> siblings = new TreeSet<>();
             record.path("siblings").forEach(sibling -> siblings.add(told(sibling, "value")));
             expected.put(name(record), siblings);
@@ -186,7 +186,7 @@ class ReleasedVersionsTest {
         for (String bucket : BUCKETS) {
             Ended exported = Ended.of("export", bucket, "--url", url);
             for (String line : exported.out().lines().toList()) {
-                JsonNode document = KeyPages.parse(line.getBytes(StandardCharsets.UTF_8));
+                JsonNode document = ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8));
                 SortedSet<String> siblings = new TreeSet<>();
                 for (JsonNode sibling : document.path("siblings")) {
                     siblings.add(told(sibling, "json", "text", "base64", "deleted"));

@@ -98,7 +98,7 @@ class SessionProcessesTest {
                 history.read(
                         random.nextInt(SESSIONS),
                         key,
-                        KeyPages.parse(answer.body()).findValues("json").stream()
+                        ResponseJson.parse(answer.body()).findValues("json").stream()
                                 .mapToInt(JsonNode::asInt)
                                 .max()
                                 .orElse(0));

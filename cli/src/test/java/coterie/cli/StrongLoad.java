@@ -112,10 +112,11 @@ final class StrongLoad implements AutoCloseable {
             case 404 -> StrongOutcome.Absent.ABSENT;
             case 412 ->
                     new StrongOutcome.ConditionFailed(
-                            Version.parse(KeyPages.parse(answer.body()).path("version").asText()));
+                            Version.parse(
+                                    ResponseJson.parse(answer.body()).path("version").asText()));
             case 429, 503 ->
                     failure(
-                            KeyPages.parse(answer.body())
+                            ResponseJson.parse(answer.body())
                                     .path("outcome")
                                     .asText()
                                     .equals("unknown"));

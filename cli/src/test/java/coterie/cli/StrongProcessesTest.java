@@ -116,7 +116,7 @@ class StrongProcessesTest {
             holder.pause();
             byte[] take = "{\"owner\":\"next\",\"ttl\":\"1m\",\"wait\":\"30s\"}".getBytes(UTF_8);
             JsonNode taken =
-                    KeyPages.parse(
+                    ResponseJson.parse(
                             node.request("POST", "/v1/locks/job", Map.of(), take)
                                     .successful()
                                     .body());

@@ -129,7 +129,7 @@ class TableImportTest {
         return "{%s\"Items\": [\n %s\n]%s}\n"
                 .formatted(
                         before,
-                        KeyPages.parse(TestTables.line(item).getBytes(UTF_8))
+                        ResponseJson.parse(TestTables.line(item).getBytes(UTF_8))
                                 .get("Item")
                                 .toPrettyString(),
                         after);

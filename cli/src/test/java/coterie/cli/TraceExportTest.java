@@ -77,7 +77,8 @@ class TraceExportTest {
             node.kill();
             assertThat(node.errors().lines())
                     .allSatisfy(line ->
-                            assertThat(KeyPages.parse(line.getBytes(UTF_8)).has("level")).isTrue())
+                            assertThat(ResponseJson.parse(line.getBytes(UTF_8)).has("level"))
+                                    .isTrue())
                     .anyMatch(line -> line.contains("COTERIE_MISSPELT"));
             return node.errors();
         }

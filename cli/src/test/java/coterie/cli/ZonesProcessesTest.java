@@ -55,7 +55,7 @@ class ZonesProcessesTest {
 
     private JsonNode cluster(int node) {
         ApiClient client = new ApiClient("http://127.0.0.1:" + ports.get(NODES + node));
-        return KeyPages.parse(client.get("/v1/cluster").successful().body());
+        return ResponseJson.parse(client.get("/v1/cluster").successful().body());
     }
 
     @Test

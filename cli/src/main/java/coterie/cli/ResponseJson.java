@@ -1,0 +1,21 @@
+package coterie.cli;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
+
+/** Parses response bodies. A command that parses none avoids the start-up cost of the mapper. */
+final class ResponseJson {
+
+    private static final JsonMapper MAPPER = JsonMapper.builder().build();
+
+    private ResponseJson() {}
+
+    static JsonNode parse(byte[] json) {
+        try {
+            return MAPPER.readTree(json);
+        } catch (IOException e) {
+            throw ProblemException.badResponse("the response is not JSON", e);
+        }
+    }
+}
