@@ -67,6 +67,7 @@
                 <artifactId>maven-javadoc-plugin</artifactId>
                 <version>3.11.2</version>
                 <configuration>
+                    <excludePackageNames>coterie.client.internal</excludePackageNames>
                     <doclint>all,-missing</doclint>
                     <failOnWarnings>true</failOnWarnings>
                     <detectJavaApiLink>false</detectJavaApiLink>
@@ -87,6 +88,9 @@
                         <version>0.27.0</version>
                         <configuration>
                             <parameter>
+                                <excludes>
+                                    <exclude>coterie.client.internal</exclude>
+                                </excludes>
                                 <onlyModified>true</onlyModified>
                                 <ignoreMissingOldVersion>false</ignoreMissingOldVersion>
                                 <breakBuildOnBinaryIncompatibleModifications>true</breakBuildOnBinaryIncompatibleModifications>

@@ -1,12 +1,13 @@
 package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import coterie.client.internal.DeleteCursor;
 import coterie.replication.agreed.Grant;
 import java.io.BufferedReader;
 import java.io.IOException;
 import java.io.InputStreamReader;
 import java.nio.charset.StandardCharsets;
-import java.time.Duration;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -34,9 +35,6 @@ final class DropCommand implements Subcommand {
     /** A page fails after so many attempts in a row that deleted nothing. */
     private static final int MAX_ATTEMPTS = 3;
 
-    /** As long as a node asks for by Retry-After. */
-    private static final Duration PAUSE = Duration.ofSeconds(1);
-
     @Spec
     @SuppressWarnings("NullAway.Init") // picocli sets it
     private CommandSpec command;
@@ -58,7 +56,9 @@ final class DropCommand implements Subcommand {
     @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
     private String bucket = "";
 
+    /** Excludes the keys that the current cursor has counted. */
     private long deleted;
+
     private boolean mayLowerR;
 
     @Override
@@ -123,28 +123,25 @@ final class DropCommand implements Subcommand {
     private long deleteKeys(ApiClient api, KeySpacePath space, Map<String, String> headers)
             throws InterruptedException {
         long before = deleted;
-        String target =
-                space.path(bucket)
-                        + (prefix == null
-                                ? "?all=true"
-                                : "?prefix=" + KeyParameters.encoded(prefix));
-        String after = deletePage(api, target, headers);
-        while (after != null) {
-            System.err.println("deleted " + deleted + " so far");
-            after = deletePage(api, target + "&after=" + KeyParameters.encoded(after), headers);
+        DeleteCursor cursor =
+                new DeleteCursor(space.path(bucket), prefix, KeyParameters::encoded, MAX_ATTEMPTS);
+        while (cursor.advance(deletePage(api, cursor, headers))) {
+            System.err.println("deleted " + (deleted + cursor.deleted()) + " so far");
         }
+        deleted += cursor.deleted();
         return deleted - before;
     }
 
-    /** Returns the key after which to continue, or null after the last page. */
-    private @Nullable String deletePage(ApiClient api, String target, Map<String, String> headers)
+    /** Sends the cursor's request until it succeeds, and returns the response document. */
+    private JsonNode deletePage(ApiClient api, DeleteCursor cursor, Map<String, String> headers)
             throws InterruptedException {
-        for (int failures = 0; true; Thread.sleep(PAUSE)) {
+        String target = cursor.target();
+        while (true) {
             ApiClient.ApiResponse response = api.slowRequest("DELETE", target, headers);
             if (mayLowerR && response.isProblem("quorum-not-met")) {
                 mayLowerR = false;
                 headers.remove(R);
-                deleted += deletedBefore(response);
+                deleted += problem(response).path("deleted").asLong();
                 System.err.println(
                         "coterie: warning: a replica is unavailable, so keys that fewer than the"
                                 + " bucket's w primaries stored may survive");
@@ -161,31 +158,28 @@ final class DropCommand implements Subcommand {
                     throw ProblemException.badResponse(
                             "the response has no number of deleted keys", null);
                 }
-                deleted += page.get("deleted").asLong();
-                return page.path("next").textValue();
+                return page;
             }
-            long some = deletedBefore(response);
-            deleted += some;
-            failures = some > 0 ? 0 : failures + 1;
-            if (failures == MAX_ATTEMPTS) {
+            if (!cursor.recordFailure(problem(response))) {
                 throw ProblemException.of(response)
                         .with(
                                 "\nDeleted keys: "
-                                        + deleted
+                                        + (deleted + cursor.deleted())
                                         + ". Run the command again to continue."
                                         + (target.startsWith(KeySpacePath.ORDINARY.path(bucket))
                                                         && response.isProblem("quorum-not-met")
                                                 ? " A lower --r or --w may succeed, but can miss keys."
                                                 : ""));
             }
+            Thread.sleep(DeleteCursor.RETRY_PAUSE);
         }
     }
 
-    /** How many keys a failed page deleted. A proxy's error page says nothing of that. */
-    private static long deletedBefore(ApiClient.ApiResponse failure) {
+    /** The problem document, or a missing node for a proxy's error page. */
+    private static JsonNode problem(ApiClient.ApiResponse failure) {
         return "application/problem+json".equals(failure.contentType())
-                ? ResponseJson.parse(failure.body()).path("deleted").asLong()
-                : 0;
+                ? ResponseJson.parse(failure.body())
+                : MissingNode.getInstance();
     }
 
     private void deleteProperties(ApiClient api) {

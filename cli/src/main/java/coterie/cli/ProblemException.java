@@ -2,7 +2,9 @@ package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.client.internal.ProblemCodes;
 import java.io.IOException;
+import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -12,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 final class ProblemException extends RuntimeException {
 
     private static final long serialVersionUID = 1L;
-    private static final String PREFIX = "urn:coterie:problem:";
+
     private static final int OVERLOADED = 429;
     private static final int BAD_GATEWAY = 502;
 
@@ -79,11 +81,10 @@ final class ProblemException extends RuntimeException {
         }
         try {
             JsonNode document = JsonMapper.builder().build().readTree(answer.body());
-            String type = document.path("type").asText();
-            if (type.startsWith(PREFIX)) {
+            Optional<String> code = ProblemCodes.of(document);
+            if (code.isPresent()) {
                 return new ProblemException(
-                        type.substring(PREFIX.length()) + ": " + document.path("detail").asText(),
-                        status);
+                        code.get() + ": " + document.path("detail").asText(), status);
             }
             if (document.has("__type")) {
                 String name = document.path("__type").asText().replaceFirst(".*#", "");

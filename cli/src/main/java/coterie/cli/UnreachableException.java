@@ -1,6 +1,7 @@
 package coterie.cli;
 
 import coterie.client.CoterieException;
+import coterie.client.internal.FailureText;
 
 /** Thrown when no response is received from the node. */
 final class UnreachableException extends RuntimeException {
@@ -21,9 +22,9 @@ final class UnreachableException extends RuntimeException {
 
     /** The client library does not know the commands' options. */
     private static String advice(String detail) {
-        if (detail.contains("not issued by a trusted CA")) {
+        if (detail.contains(FailureText.UNTRUSTED_CA)) {
             return "; give the CA's certificate with --ca or COTERIE_CA";
         }
-        return detail.contains("a client certificate") ? " (--cert and --cert-key)" : "";
+        return detail.contains(FailureText.CLIENT_CERTIFICATE) ? " (--cert and --cert-key)" : "";
     }
 }

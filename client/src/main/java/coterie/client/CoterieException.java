@@ -1,6 +1,7 @@
 package coterie.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.internal.ProblemCodes;
 import org.jspecify.annotations.Nullable;
 
 /** Signals that a request failed: the cluster returned an error, or no node responded. */
@@ -34,9 +35,7 @@ public final class CoterieException extends RuntimeException {
      * @param followsDoubt whether an earlier attempt may have taken effect
      */
     static CoterieException of(int status, JsonNode problem, boolean isRead, boolean followsDoubt) {
-        String type = problem.path("type").asText();
-        String prefix = "urn:coterie:problem:";
-        String code = type.startsWith(prefix) ? type.substring(prefix.length()) : "http-" + status;
+        String code = ProblemCodes.of(problem).orElse("http-" + status);
         boolean didNothing =
                 problem.has("outcome")
                         ? problem.get("outcome").asText().equals("not-applied")
@@ -72,10 +71,6 @@ public final class CoterieException extends RuntimeException {
 
     CoterieException withCallersStack() {
         return new CoterieException(status, code, detail, mayHaveApplied, getCause());
-    }
-
-    static boolean causedBy(@Nullable Throwable failure, Class<?> type) {
-        return failure != null && (type.isInstance(failure) || causedBy(failure.getCause(), type));
     }
 
     /** The HTTP status, or 0 if no response arrived. */

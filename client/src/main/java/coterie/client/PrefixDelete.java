@@ -1,7 +1,7 @@
 package coterie.client;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import java.time.Duration;
+import coterie.client.internal.DeleteCursor;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
@@ -12,25 +12,22 @@ import org.jspecify.annotations.Nullable;
  */
 final class PrefixDelete {
 
-    /** What a node's {@code Retry-After} says. */
-    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
-
     private final Function<Request, CompletableFuture<Response>> send;
-    private final int attempts;
-    private final String target;
+    private final DeleteCursor cursor;
     private final CompletableFuture<Long> result = new CompletableFuture<>();
-    private long deleted;
 
     private PrefixDelete(
-            Function<Request, CompletableFuture<Response>> send, int attempts, String target) {
+            Function<Request, CompletableFuture<Response>> send,
+            int attempts,
+            String path,
+            @Nullable String prefix) {
         this.send = send;
-        this.attempts = attempts;
-        this.target = target;
+        this.cursor = new DeleteCursor(path, prefix, Request::escape, attempts);
     }
 
     static CompletableFuture<Long> all(
             Function<Request, CompletableFuture<Response>> send, int attempts, String path) {
-        return new PrefixDelete(send, attempts, path + "?all=true").start();
+        return new PrefixDelete(send, attempts, path, null).start();
     }
 
     static CompletableFuture<Long> byPrefix(
@@ -42,56 +39,41 @@ final class PrefixDelete {
             throw new IllegalArgumentException(
                     "the prefix is empty; deleteAll() deletes every key");
         }
-        return new PrefixDelete(
-                        send,
-                        attempts,
-                        path + "?prefix=" + Request.escape(DocumentCodec.key(prefix)))
-                .start();
+        return new PrefixDelete(send, attempts, path, DocumentCodec.key(prefix)).start();
     }
 
     private CompletableFuture<Long> start() {
-        deletePage(null, 0);
+        deletePage();
         return result;
     }
 
-    /**
-     * A chain of composed futures would grow with the number of pages.
-     *
-     * @param failures how many attempts in a row have failed without deleting a key
-     */
-    private void deletePage(@Nullable String after, int failures) {
-        Request request =
-                Request.of(
-                        "DELETE",
-                        target + (after == null ? "" : "&after=" + Request.escape(after)));
+    /** A chain of composed futures would grow with the number of pages. */
+    private void deletePage() {
         var unused =
-                send.apply(request)
-                        .thenAccept(response -> received(response, after, failures))
+                send.apply(Request.of("DELETE", cursor.target()))
+                        .thenAccept(this::received)
                         .exceptionally(failure -> {
                             result.completeExceptionally(failure);
                             return null;
                         });
     }
 
-    private void received(Response response, @Nullable String after, int failuresBefore) {
+    private void received(Response response) {
         JsonNode page = response.json();
-        deleted += page.path("deleted").asLong();
-        int failures = page.path("deleted").asLong() > 0 ? 0 : failuresBefore + 1;
         if (result.isDone()) {
             return;
         }
         if (CoterieException.isTransient(response.status())
                 && page.has("deleted")
-                && failures < attempts) {
-            var unused = Threads.after(RETRY_PAUSE, () -> deletePage(after, failures));
+                && cursor.recordFailure(page)) {
+            var unused = Threads.after(DeleteCursor.RETRY_PAUSE, this::deletePage);
             return;
         }
         response.successful();
-        String next = page.path("next").textValue();
-        if (next == null) {
-            result.complete(deleted);
+        if (cursor.advance(page)) {
+            deletePage();
         } else {
-            deletePage(next, 0);
+            result.complete(cursor.deleted());
         }
     }
 }

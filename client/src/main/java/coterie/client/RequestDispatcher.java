@@ -1,5 +1,6 @@
 package coterie.client;
 
+import coterie.client.internal.FailureText;
 import java.io.ByteArrayInputStream;
 import java.io.IOException;
 import java.io.InputStream;
@@ -306,8 +307,7 @@ final class RequestDispatcher {
                             || cause instanceof HttpConnectTimeoutException
                             || cause instanceof UnknownHostException
                             || (cause instanceof SSLHandshakeException
-                                    && CoterieException.causedBy(
-                                            cause, CertificateException.class));
+                                    && FailureText.causedBy(cause, CertificateException.class));
             node.skippedUntilNanos = System.nanoTime() + SKIPPED.toNanos();
             failures.put(node.url, node.url + ": " + FailureText.of(node.url, cause));
             CoterieException silence =

@@ -1,6 +1,4 @@
-package coterie.client;
-
-import static coterie.client.CoterieException.causedBy;
+package coterie.client.internal;
 
 import java.net.ConnectException;
 import java.net.NoRouteToHostException;
@@ -20,11 +18,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Describes for the user why a node did not respond. The JDK's own messages describe its internals.
  */
-final class FailureText {
+public final class FailureText {
+
+    // The commands add advice to a description that contains one of these phrases.
+    public static final String UNTRUSTED_CA = "not issued by a trusted CA";
+    public static final String CLIENT_CERTIFICATE = "a client certificate";
 
     private FailureText() {}
 
-    static String of(String url, Throwable failure) {
+    public static String of(String url, Throwable failure) {
         if (causedBy(failure, UnresolvedAddressException.class)
                 || causedBy(failure, UnknownHostException.class)) {
             return "unknown host";
@@ -49,7 +51,7 @@ final class FailureText {
         }
         return "the connection was closed before the response was complete; the node may have"
                 + (url.startsWith("https:")
-                        ? " stopped, or may require a client certificate"
+                        ? " stopped, or may require " + CLIENT_CERTIFICATE
                         : " stopped, or may require https://");
     }
 
@@ -62,7 +64,7 @@ final class FailureText {
         }
         if (causedBy(failure, CertPathBuilderException.class)
                 || causedBy(failure, CertPathValidatorException.class)) {
-            return "the node's certificate is not issued by a trusted CA";
+            return "the node's certificate is " + UNTRUSTED_CA;
         }
         if (causedBy(failure, CertificateException.class)) {
             return says(failure, "No subject alternative") || says(failure, "No name matching")
@@ -73,8 +75,12 @@ final class FailureText {
             return "this port does not use TLS; use http://";
         }
         return says(failure, "certificate") || says(failure, "unknown_ca")
-                ? "the node requires a client certificate from a CA that it trusts"
+                ? "the node requires " + CLIENT_CERTIFICATE + " from a CA that it trusts"
                 : "the TLS connection failed; check that this is the client port, and uses TLS";
+    }
+
+    public static boolean causedBy(@Nullable Throwable failure, Class<?> type) {
+        return failure != null && (type.isInstance(failure) || causedBy(failure.getCause(), type));
     }
 
     /** The JDK has no exception types for these causes. */
