@@ -1,5 +1,7 @@
 package coterie.cli;
 
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.client.Coterie;
 import coterie.client.CoterieException;
@@ -9,12 +11,14 @@ import coterie.http.document.ClusterDocument;
 import coterie.http.edge.PercentEncoding;
 import coterie.replication.agreed.Grant;
 import coterie.ring.Key;
+import java.io.IOException;
 import java.io.InputStream;
 import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Collections;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -172,8 +176,32 @@ final class ApiClient {
 
         /** Whether a node, and not a proxy, says that this very key has no value. */
         boolean isAbsenceOf(Key key) {
-            return status == 404
-                    && new String(body, StandardCharsets.UTF_8).contains("'" + key + "'");
+            if (status != 404) {
+                return false;
+            }
+            Map<String, String> problem = topLevelFields();
+            if (problem.containsKey("key")) {
+                return key.bucket().equals(problem.get("bucket"))
+                        && PercentEncoding.encode(key.bytes()).equals(problem.get("key"));
+            }
+            // Nodes up to 0.3.0 name the key only in the detail.
+            return problem.getOrDefault("detail", "").contains("'" + key + "'");
+        }
+
+        /** Empty if the body is not JSON. Building a mapper would slow down a single get or put. */
+        private Map<String, String> topLevelFields() {
+            Map<String, String> fields = new HashMap<>();
+            try (JsonParser parser = new JsonFactory().createParser(body)) {
+                parser.nextToken();
+                while (parser.nextFieldName() != null) {
+                    parser.nextToken();
+                    fields.put(parser.currentName(), parser.getText());
+                    parser.skipChildren();
+                }
+                return fields;
+            } catch (IOException _) {
+                return Map.of();
+            }
         }
 
         /** The same, but that there is nothing counts as an answer, too. */

@@ -160,9 +160,8 @@ final class ExportAllCommand implements Subcommand {
             }
         } catch (ProblemException e) {
             // An older node lacks the route. Until the upgrade is final, there are no tables.
-            String reason = String.valueOf(e.getMessage());
-            if (!e.isMissingRoute() && !reason.contains("once the upgrade is final")) {
-                omissions.add(Omissions.Kind.UNLISTED_TABLES, reason);
+            if (!e.isMissingRoute() && !e.isUpgradePending()) {
+                omissions.add(Omissions.Kind.UNLISTED_TABLES, String.valueOf(e.getMessage()));
             }
         }
     }

@@ -1,9 +1,8 @@
 package coterie.cli;
 
 import com.fasterxml.jackson.databind.JsonNode;
-import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.MissingNode;
 import coterie.client.internal.ProblemCodes;
-import java.io.IOException;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
@@ -19,6 +18,7 @@ final class ProblemException extends RuntimeException {
     private static final int BAD_GATEWAY = 502;
 
     private final int status;
+    private final transient JsonNode document;
 
     /** What the command itself has found wrong with what it was given. */
     ProblemException(String message) {
@@ -26,8 +26,13 @@ final class ProblemException extends RuntimeException {
     }
 
     private ProblemException(String message, int status) {
+        this(message, status, MissingNode.getInstance());
+    }
+
+    private ProblemException(String message, int status, JsonNode document) {
         super(message);
         this.status = status;
+        this.document = document;
     }
 
     /** The same, with the line of a file that it is about. */
@@ -37,7 +42,7 @@ final class ProblemException extends RuntimeException {
 
     /** The same, with something more to say. */
     ProblemException with(String more) {
-        return new ProblemException(getMessage() + more, status);
+        return new ProblemException(getMessage() + more, status, document);
     }
 
     /** Whether it is what was asked that is wrong, and other requests may fare better. */
@@ -45,8 +50,16 @@ final class ProblemException extends RuntimeException {
         return status < 500 && status != OVERLOADED;
     }
 
+    /** Whether a node returned this problem code. */
     boolean hasCode(String code) {
-        return String.valueOf(getMessage()).startsWith(code + ":");
+        return ProblemCodes.of(document).filter(code::equals).isPresent();
+    }
+
+    /** Whether the DynamoDB API is unavailable until the cluster's upgrade is final. */
+    boolean isUpgradePending() {
+        // A 0.3.0 node says so only in its message.
+        return document.path("upgradePending").asBoolean()
+                || document.path("message").asText().contains("once the upgrade is final");
     }
 
     boolean isAccessDenied() {
@@ -79,22 +92,20 @@ final class ProblemException extends RuntimeException {
                     "http-" + status + ": a proxy redirected the request; use its final URL",
                     BAD_GATEWAY);
         }
-        try {
-            JsonNode document = JsonMapper.builder().build().readTree(answer.body());
-            Optional<String> code = ProblemCodes.of(document);
-            if (code.isPresent()) {
-                return new ProblemException(
-                        code.get() + ": " + document.path("detail").asText(), status);
-            }
-            if (document.has("__type")) {
-                String name = document.path("__type").asText().replaceFirst(".*#", "");
-                return new ProblemException(
-                        name + ": " + document.path("message").asText(),
-                        name.equals("ThrottlingException") ? OVERLOADED : status);
-            }
-        } catch (IOException _) {
-            // It is reported below, like JSON of another kind.
+        JsonNode document = ResponseJson.parseOrMissing(answer.body());
+        Optional<String> code = ProblemCodes.of(document);
+        if (code.isPresent()) {
+            return new ProblemException(
+                    code.get() + ": " + document.path("detail").asText(), status, document);
         }
+        if (document.has("__type")) {
+            String name = document.path("__type").asText().replaceFirst(".*#", "");
+            return new ProblemException(
+                    name + ": " + document.path("message").asText(),
+                    name.equals("ThrottlingException") ? OVERLOADED : status,
+                    document);
+        }
+
         return new ProblemException(
                 "http-" + status + ": the response is not a Coterie problem document", status);
     }

@@ -285,7 +285,7 @@ class LimitsTest {
     void nothingIsServedBeforeTheUpgradeIsFinal() {
         cluster.version = ClusterVersion.V0_2;
         assertThat(cluster.call("CreateTable", Requests.table("early")).toString())
-                .contains("InternalServerError", "upgrade.hold");
+                .contains("InternalServerError", "upgrade.hold", "\"upgradePending\":true");
     }
 
     /** A node's threads have 512 KiB, and the size of a frame depends on the JIT compiler. */

@@ -27,12 +27,14 @@ import coterie.storage.version.Tombstone;
 import coterie.storage.version.Value;
 import java.util.Collection;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.UUID;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -109,25 +111,31 @@ public final class Scope {
 
     /** A new cluster needs a moment to agree on its version. */
     public CompletableFuture<Void> awaitUpgrade() {
-        return await(
-                () -> loop.cluster.supports(ClusterVersion.V0_3),
-                Failure.NotReady.untilUpgrade("the DynamoDB API").reason());
+        return await(() -> loop.cluster.supports(ClusterVersion.V0_3), Scope::upgradePending);
+    }
+
+    /** The extra field tells an export that no table can exist yet. */
+    private static DynamoException upgradePending() {
+        DynamoException error = serverError(Failure.NotReady.untilUpgrade("the DynamoDB API"));
+        return new DynamoException(
+                error.type(), error.getMessage(), Map.of("upgradePending", true));
     }
 
     /** Waits for cluster time, if the caller needs it. */
     CompletableFuture<Void> awaitClock(boolean isNeeded) {
         return await(
                 () -> !isNeeded || loop.cluster.clusterMillis() != Value.NO_TIME,
-                Failure.NotReady.NO_CLUSTER_TIME.reason());
+                () -> serverError(Failure.NotReady.NO_CLUSTER_TIME));
     }
 
-    private CompletableFuture<Void> await(BooleanSupplier condition, String reason) {
+    private CompletableFuture<Void> await(
+            BooleanSupplier condition, Supplier<DynamoException> error) {
         if (condition.getAsBoolean()) {
             return Futures.done();
         }
         return isLate()
-                ? failedFuture(error(new Failure.NotReady(reason)))
-                : loop.delay(POLL_NANOS).thenCompose(_ -> await(condition, reason));
+                ? failedFuture(error.get())
+                : loop.delay(POLL_NANOS).thenCompose(_ -> await(condition, error));
     }
 
     CompletableFuture<Optional<Found>> read(Key key) {

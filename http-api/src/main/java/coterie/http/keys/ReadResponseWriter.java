@@ -61,7 +61,7 @@ final class ReadResponseWriter {
             exchange.header(RequestHeaders.CONTEXT, token);
         }
         if (siblings.isAbsent()) {
-            exchange.problem(notFound(key, siblings, hasStrongKeys));
+            exchange.problem(notFound(key, siblings, hasStrongKeys).about(key));
             return;
         }
         Content single = single(siblings);

@@ -224,7 +224,8 @@ public final class StrongRoutes {
                     exchange.problem(
                             Problem.notFound("there is no value under '" + request.key() + "'")
                                     .advising(
-                                            "if it is an ordinary key, read it under /v1/kv or without --strong"));
+                                            "if it is an ordinary key, read it under /v1/kv or without --strong")
+                                    .about(request.key()));
             case StrongOutcome.Changed changed -> {
                 Version version = changed.version();
                 if (version != null) {

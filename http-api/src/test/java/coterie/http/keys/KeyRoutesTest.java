@@ -157,6 +157,8 @@ class KeyRoutesTest {
         RawClient.Response got = api.request("GET", "/v1/kv/b/nothing");
         assertThat(got.status()).isEqualTo(404);
         assertThat(got.json().get("type").asText()).isEqualTo("urn:coterie:problem:not-found");
+        assertThat(got.json().path("bucket").asText()).isEqualTo("b");
+        assertThat(got.json().path("key").asText()).isEqualTo("nothing");
         assertThat(got.header("Coterie-Context")).isNull();
     }
 

@@ -92,6 +92,7 @@ class StrongRoutesTest {
         assertThat(deleted.status()).isEqualTo(204);
         assertThat(deleted.given("ETag")).isNotEqualTo(written);
         assertProblem(api.request("GET", K), 404, "not-found", "'b/k'");
+        assertThat(api.request("GET", K).json().path("key").asText()).isEqualTo("k");
         RawClient.Response again = api.request("DELETE", K);
         assertThat(again.status()).isEqualTo(204);
         assertThat(again.header("ETag")).isNull();
