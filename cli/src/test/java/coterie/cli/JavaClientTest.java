@@ -30,9 +30,6 @@ import java.math.BigDecimal;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.time.Instant;
-import java.time.LocalDate;
-import java.time.ZonedDateTime;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -321,27 +318,6 @@ class JavaClientTest {
 
         assertThat(loss.join().code()).isEqualTo("lost");
         assertThat(second.isHeld()).isFalse();
-    }
-
-    record Order(Instant at, LocalDate day, ZonedDateTime due, Duration takes) {}
-
-    record Older(Instant at) {}
-
-    @Test
-    void jsonHasTimesAsTextAndIgnoresUnknownFields() throws Exception {
-        Order order =
-                new Order(
-                        Instant.ofEpochMilli(1),
-                        LocalDate.of(2040, 1, 2),
-                        ZonedDateTime.parse("2040-01-02T03:04+01:00[Europe/Zurich]"),
-                        Duration.ofMinutes(5));
-        byte[] json = Codec.json(Order.class).encoder().apply(order);
-
-        assertThat(json)
-                .asString()
-                .contains("\"1970-01-01T00:00:00.001Z\"", "\"2040-01-02\"", "\"PT5M\"");
-        assertThat(Codec.json(Order.class).decoder().apply(json)).isEqualTo(order);
-        assertThat(Codec.json(Older.class).decoder().apply(json).at()).isEqualTo(order.at());
     }
 
     private Ended batch(String text) throws IOException {

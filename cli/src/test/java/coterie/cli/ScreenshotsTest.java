@@ -73,7 +73,7 @@ class ScreenshotsTest {
             assertThat(dev.inputReader(UTF_8).readLine()).startsWith("ready");
             List<JsonNode> cities =
                     Files.readAllLines(CITIES).stream()
-                            .map(line -> KeyPages.parse(line.getBytes(UTF_8)))
+                            .map(line -> ResponseJson.parse(line.getBytes(UTF_8)))
                             .toList();
             storeSamples(cities);
             for (int node = 0; node < NODES; node++) {
@@ -205,6 +205,6 @@ class ScreenshotsTest {
 
     private boolean isOnTheDeadNode(String key) {
         String path = "/v1/cluster/preference-list?bucket=coterie-trial&key=" + key;
-        return KeyPages.parse(api.get(path).body()).path("primaries").toString().contains("n2");
+        return ResponseJson.parse(api.get(path).body()).path("primaries").toString().contains("n2");
     }
 }
