@@ -99,7 +99,7 @@
 
     <profiles>
         <profile>
-            <!-- Not in the launcher's build, which would otherwise compile the simulator and download Selenium. -->
+            <!-- Not in the launcher's build, which compiles no tests. -->
             <id>test-fixtures</id>
             <activation>
                 <property>
@@ -122,17 +122,6 @@
                 <dependency>
                     <groupId>io.coterie</groupId>
                     <artifactId>coterie-replication</artifactId>
-                    <type>test-jar</type>
-                    <scope>test</scope>
-                </dependency>
-                <dependency>
-                    <groupId>io.coterie</groupId>
-                    <artifactId>coterie-simulator</artifactId>
-                    <scope>test</scope>
-                </dependency>
-                <dependency>
-                    <groupId>io.coterie</groupId>
-                    <artifactId>coterie-simulator</artifactId>
                     <type>test-jar</type>
                     <scope>test</scope>
                 </dependency>

@@ -120,7 +120,7 @@
 
     <profiles>
         <profile>
-            <!-- Not in the launcher's build, which would otherwise compile the simulator for every command. -->
+            <!-- Not in the launcher's build, which compiles no tests. -->
             <id>test-fixtures</id>
             <activation>
                 <property>
@@ -143,17 +143,6 @@
                 <dependency>
                     <groupId>io.coterie</groupId>
                     <artifactId>coterie-replication</artifactId>
-                    <type>test-jar</type>
-                    <scope>test</scope>
-                </dependency>
-                <dependency>
-                    <groupId>io.coterie</groupId>
-                    <artifactId>coterie-simulator</artifactId>
-                    <scope>test</scope>
-                </dependency>
-                <dependency>
-                    <groupId>io.coterie</groupId>
-                    <artifactId>coterie-simulator</artifactId>
                     <type>test-jar</type>
                     <scope>test</scope>
                 </dependency>

@@ -10,7 +10,7 @@
     </parent>
     <artifactId>coterie-simulator</artifactId>
     <name>Coterie simulator</name>
-    <description>The simulation kit, every test in virtual time, and Raft, ZAB, 2PC and 3PC for comparison</description>
+    <description>Simulations of whole clusters, and Raft, ZAB, 2PC and 3PC for comparison</description>
 
     <dependencies>
         <dependency>
@@ -45,11 +45,6 @@
             <groupId>io.coterie</groupId>
             <artifactId>coterie-ring</artifactId>
             <type>test-jar</type>
-            <scope>test</scope>
-        </dependency>
-        <dependency>
-            <groupId>io.netty</groupId>
-            <artifactId>netty-pkitesting</artifactId>
             <scope>test</scope>
         </dependency>
     </dependencies>

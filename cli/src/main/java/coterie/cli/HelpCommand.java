@@ -1,5 +1,6 @@
 package coterie.cli;
 
+import coterie.cli.command.Subcommand;
 import java.util.List;
 import picocli.CommandLine;
 import picocli.CommandLine.Command;

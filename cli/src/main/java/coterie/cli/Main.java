@@ -1,5 +1,51 @@
 package coterie.cli;
 
+import coterie.cli.admin.CancelCommand;
+import coterie.cli.admin.CompactCommand;
+import coterie.cli.admin.LeaveCommand;
+import coterie.cli.admin.RemoveCommand;
+import coterie.cli.admin.ReplaceCommand;
+import coterie.cli.admin.SetCommand;
+import coterie.cli.admin.TokenCommand;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.command.BuildVersion;
+import coterie.cli.command.ExitStatus;
+import coterie.cli.command.Subcommand;
+import coterie.cli.command.ToolCommands;
+import coterie.cli.data.BatchCommand;
+import coterie.cli.data.BucketsCommand;
+import coterie.cli.data.ChangesCommand;
+import coterie.cli.data.DeleteCommand;
+import coterie.cli.data.DropCommand;
+import coterie.cli.data.GetCommand;
+import coterie.cli.data.KeysCommand;
+import coterie.cli.data.PutCommand;
+import coterie.cli.data.TouchCommand;
+import coterie.cli.data.TransactionCommand;
+import coterie.cli.data.UpdateCommand;
+import coterie.cli.data.lock.LockCommand;
+import coterie.cli.monitor.AdviseCommand;
+import coterie.cli.monitor.RingCommand;
+import coterie.cli.monitor.StatusCommand;
+import coterie.cli.monitor.TopCommand;
+import coterie.cli.monitor.VerifyCommand;
+import coterie.cli.node.ConfigCommand;
+import coterie.cli.node.DevCommand;
+import coterie.cli.node.NodeRuntime;
+import coterie.cli.node.PrepareCommand;
+import coterie.cli.node.ServeCommand;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.recovery.AcceptLossCommand;
+import coterie.cli.recovery.RecoverCommand;
+import coterie.cli.recovery.TrustCommand;
+import coterie.cli.transfer.BackupCommand;
+import coterie.cli.transfer.ExportAllCommand;
+import coterie.cli.transfer.ExportCommand;
+import coterie.cli.transfer.ImportAllCommand;
+import coterie.cli.transfer.ImportCommand;
+import coterie.cli.transfer.RestoreCommand;
 import coterie.config.FileProblem;
 import coterie.config.InvalidSettingException;
 import coterie.config.SettingSources;
@@ -172,7 +218,7 @@ public final class Main implements Runnable {
     }
 
     /** Runs the command that the arguments name. */
-    static int run(String... args) {
+    public static int run(String... args) {
         // picocli inspects each command by reflection, which is most of a short command's CPU time.
         List<Object> all = subcommands();
         List<Object> named =

@@ -1,5 +1,8 @@
 package coterie.cli;
 
+import coterie.cli.command.BuildVersion;
+import coterie.cli.command.Subcommand;
+import coterie.cli.output.StandardOutput;
 import java.io.IOException;
 import picocli.CommandLine.Command;
 

@@ -1,5 +1,5 @@
 /**
- * The command line: {@code Main} and its {@code Subcommand}s.
+ * The command line: {@code Main} and the help. Each group of commands has a subpackage.
  *
  * <p>This package must not depend on how a request is served.
  */

@@ -4,6 +4,15 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.sun.net.httpserver.HttpServer;
+import coterie.cli.admin.ChangeWatch;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.DynamoClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.Ended;
+import coterie.cli.transfer.ExportIndex;
+import coterie.cli.transfer.ImportCommand;
+import coterie.cli.transfer.ImportedLine;
 import coterie.config.SettingSources;
 import coterie.http.document.ChangeDocument;
 import coterie.http.document.PlanDocument;

@@ -3,6 +3,11 @@ package coterie.cli;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.Settings;
 import coterie.ring.NodeId;
 import coterie.server.HostContext;

@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.InstanceOfAssertFactories.STRING;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
+import coterie.cli.api.ApiClient;
+import coterie.cli.command.ExitStatus;
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.NodeUnderTest;
 import coterie.config.Settings;
 import coterie.server.HostContext;
 import coterie.server.LocalCluster;

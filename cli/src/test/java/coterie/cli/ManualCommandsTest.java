@@ -4,6 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.junit.jupiter.api.Assumptions.assumeTrue;
 
 import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.ArchivedClasses;
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.cli.testkit.PartitionableCluster;
 import coterie.config.SettingSources;
 import java.io.BufferedWriter;
 import java.io.IOException;

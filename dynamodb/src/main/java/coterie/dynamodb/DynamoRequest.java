@@ -1,6 +1,6 @@
 package coterie.dynamodb;
 
-import coterie.replication.agreed.Grant.Role;
+import coterie.replication.membership.metadata.Grant.Role;
 import java.util.function.BiPredicate;
 import java.util.function.Consumer;
 

@@ -2,8 +2,8 @@ package coterie.dynamodb;
 
 import coterie.dynamodb.store.Cluster;
 import coterie.replication.Node;
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.StrongKeys;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

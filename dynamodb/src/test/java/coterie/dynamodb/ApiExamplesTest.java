@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.value.DynamoJson;
-import coterie.replication.agreed.ClusterVersion;
+import coterie.replication.membership.metadata.ClusterVersion;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

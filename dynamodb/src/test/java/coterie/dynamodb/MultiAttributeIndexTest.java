@@ -8,7 +8,7 @@ import com.fasterxml.jackson.databind.node.ArrayNode;
 import com.fasterxml.jackson.databind.node.ObjectNode;
 import coterie.dynamodb.table.TableChanges;
 import coterie.dynamodb.value.DynamoJson;
-import coterie.replication.agreed.ClusterVersion;
+import coterie.replication.membership.metadata.ClusterVersion;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

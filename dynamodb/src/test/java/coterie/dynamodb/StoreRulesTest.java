@@ -12,7 +12,7 @@ import coterie.dynamodb.IdealKeys.Fate;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.ring.property.Gen;
 import coterie.ring.property.Property;
-import coterie.simulator.VirtualTime;
+import coterie.storage.testkit.VirtualTime;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

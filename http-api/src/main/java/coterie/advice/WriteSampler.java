@@ -11,7 +11,7 @@ import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.RequestTrace;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;

@@ -11,7 +11,7 @@ import com.github.benmanes.caffeine.cache.Expiry;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.ReportService.Report;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;
 import java.time.Duration;

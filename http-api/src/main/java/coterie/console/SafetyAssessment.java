@@ -5,7 +5,7 @@ import coterie.console.MemberReports.MemberResponse;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongStatus;
-import coterie.replication.cluster.ClockStatus;
+import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;

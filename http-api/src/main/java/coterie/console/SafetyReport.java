@@ -2,7 +2,7 @@ package coterie.console;
 
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.StrongStatus;
-import coterie.replication.cluster.ClockStatus;
+import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import java.util.List;
 import java.util.Map;

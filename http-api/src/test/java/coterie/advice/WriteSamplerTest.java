@@ -3,13 +3,13 @@ package coterie.advice;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.replication.Node;
-import coterie.replication.ScriptedCluster;
 import coterie.replication.ShardFixture;
 import coterie.replication.api.PutRequest;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.message.PeerRequest;
-import coterie.replication.message.WriteRequest;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.WriteRequest;
 import coterie.storage.version.Content;
 import java.util.List;
 import java.util.concurrent.TimeUnit;

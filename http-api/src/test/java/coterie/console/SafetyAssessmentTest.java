@@ -10,7 +10,7 @@ import coterie.console.SafetyAssessment.Verdict;
 import coterie.http.document.HintsDocument;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongStatus;
-import coterie.replication.cluster.ClockStatus;
+import coterie.replication.membership.ClockStatus;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.ring.Member;
 import coterie.ring.NodeId;

@@ -1,8 +1,8 @@
 package coterie.replication;
 
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.Failure;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import java.util.function.Consumer;
 

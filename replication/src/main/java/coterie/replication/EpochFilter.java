@@ -1,12 +1,12 @@
 package coterie.replication;
 
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerReply.Reason;
-import coterie.replication.message.PeerRequest;
-import coterie.replication.message.WriteRequest;
-import coterie.replication.request.Coordinator;
+import coterie.replication.quorum.Coordinator;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.Reason;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;

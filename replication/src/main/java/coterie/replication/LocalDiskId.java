@@ -1,6 +1,6 @@
 package coterie.replication;
 
-import coterie.replication.cluster.DiskRegistry;
+import coterie.replication.membership.DiskRegistry;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Deque;

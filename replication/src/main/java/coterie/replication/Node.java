@@ -1,25 +1,22 @@
 package coterie.replication;
 
-import coterie.replication.agreed.ClusterMetadata;
-import coterie.replication.agreed.ClusterVersion;
-import coterie.replication.agreed.Command;
 import coterie.replication.api.ChangeFeeds;
 import coterie.replication.api.KeyValueStore;
 import coterie.replication.api.ReportService;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.cluster.ClockStatus;
-import coterie.replication.cluster.ClusterChanges;
-import coterie.replication.cluster.ClusterView;
-import coterie.replication.cluster.DiskRegistry;
-import coterie.replication.cluster.MetadataLog;
-import coterie.replication.cluster.MetadataLogView;
-import coterie.replication.cluster.ProposalResult;
-import coterie.replication.cluster.RingController;
-import coterie.replication.message.TransferStatus;
-import coterie.replication.rollback.RollbackGuard;
-import coterie.replication.rollback.RollbackInputs;
+import coterie.replication.membership.ClockStatus;
+import coterie.replication.membership.ClusterChanges;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.DiskRegistry;
+import coterie.replication.membership.MetadataLog;
+import coterie.replication.membership.MetadataLogView;
+import coterie.replication.membership.ProposalResult;
+import coterie.replication.membership.RingController;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.Environment;
@@ -31,6 +28,9 @@ import coterie.replication.shard.Rings;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.shard.ShardParts;
 import coterie.replication.shard.Witnesses;
+import coterie.replication.strong.rollback.RollbackGuard;
+import coterie.replication.strong.rollback.RollbackInputs;
+import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
@@ -317,7 +317,7 @@ public final class Node implements NodePort, ClusterView, ClusterChanges {
     }
 
     /** All have come to the epoch: what this node is to hold can be fetched now. */
-    void mayFetch(Epoch begun) {
+    public void mayFetch(Epoch begun) {
         shards.postToAll(shard -> shard.transfers().mayFetch(begun));
     }
 

@@ -1,9 +1,9 @@
 package coterie.replication;
 
-import coterie.replication.hint.HintAges;
 import coterie.replication.repair.AntiEntropyStatus;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.replication.repair.ScrubStatus;
+import coterie.replication.repair.hint.HintAges;
 import coterie.replication.shard.Environment;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;

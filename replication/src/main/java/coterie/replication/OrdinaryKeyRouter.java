@@ -10,7 +10,7 @@ import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;

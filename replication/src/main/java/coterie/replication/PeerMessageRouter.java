@@ -1,19 +1,19 @@
 package coterie.replication;
 
-import coterie.replication.cluster.MetadataLog;
-import coterie.replication.cluster.RingController;
-import coterie.replication.message.ConsensusMessage;
-import coterie.replication.message.Gossip;
-import coterie.replication.message.LeaseGrant;
-import coterie.replication.message.Message;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
-import coterie.replication.message.RingReport;
-import coterie.replication.message.RollbackMessage.PositionReport;
-import coterie.replication.message.RollbackMessage.WitnessReply;
-import coterie.replication.message.RollbackMessage.WitnessRequest;
-import coterie.replication.rollback.RollbackGuard;
+import coterie.replication.membership.MetadataLog;
+import coterie.replication.membership.RingController;
 import coterie.replication.shard.PeerListener;
+import coterie.replication.strong.rollback.RollbackGuard;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.LeaseGrant;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RingReport;
+import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.WitnessReply;
+import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 

@@ -1,12 +1,12 @@
 package coterie.replication;
 
-import coterie.replication.gossip.GossipListener;
-import coterie.replication.gossip.GossipPort;
-import coterie.replication.gossip.GossipSettings;
-import coterie.replication.gossip.Gossiper;
-import coterie.replication.message.Gossip;
+import coterie.replication.membership.gossip.GossipListener;
+import coterie.replication.membership.gossip.GossipPort;
+import coterie.replication.membership.gossip.GossipSettings;
+import coterie.replication.membership.gossip.Gossiper;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.Gossip;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import java.util.Set;

@@ -1,11 +1,11 @@
 package coterie.replication;
 
-import coterie.replication.cluster.MetadataLog;
-import coterie.replication.cluster.RingPort;
-import coterie.replication.message.TransferStatus;
-import coterie.replication.rollback.RollbackPort;
+import coterie.replication.membership.MetadataLog;
+import coterie.replication.membership.RingPort;
 import coterie.replication.shard.ClusterClock;
 import coterie.replication.shard.Event;
+import coterie.replication.strong.rollback.RollbackPort;
+import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;

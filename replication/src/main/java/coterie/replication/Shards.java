@@ -2,7 +2,7 @@ package coterie.replication;
 
 import coterie.replication.api.ListRequest;
 import coterie.replication.api.RangeRequest;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.ring.Partitioner;

@@ -1,18 +1,22 @@
 /**
- * The database node without sockets, files or threads. It coordinates client requests and stores
- * its own replicas.
+ * The database node. {@link coterie.replication.Node} and {@link coterie.replication.Shard}
+ * assemble its parts, which are in the subpackages:
  *
- * <p>{@link coterie.replication.Node} and {@link coterie.replication.Shard} only assemble the
- * roles, which are in the subpackages. From the lowest layer up: {@code api} defines client
- * requests; {@code message} defines messages between nodes; {@code shard} has the services that all
- * roles share; {@code replica} stores this node's replicas; {@code request} coordinates reads and
- * writes; {@code hint}, {@code transfer} and {@code repair} bring replicas up to date; {@code
- * cluster} replicates membership and settings. {@code register} has the rules of strong keys,
- * {@code strong} serves them, and {@code lock} builds on them. {@code report} carries members'
- * status reports.
+ * <ul>
+ *   <li>{@code quorum} coordinates and serves reads and writes of ordinary keys.
+ *   <li>{@code repair} brings replicas up to date by anti-entropy repair, hinted handoff and
+ *       partition transfers.
+ *   <li>{@code strong} serves strong keys, and the locks and transactions that build on them.
+ *   <li>{@code membership} detects failures, and decides ring changes and settings in the metadata
+ *       log.
+ *   <li>{@code transport} defines the messages between nodes, and carries them over Vert.x.
+ * </ul>
  *
- * <p>Every role is single-threaded and has one instance per shard. It reaches the outside only
- * through the {@link coterie.replication.shard.Environment} and the storage engine.
+ * <p>{@code api} defines client requests, {@code shard} has the services that all parts share,
+ * {@code feed} serves change feeds, and {@code report} collects the members' status.
+ *
+ * <p>Except for the transport, each part is single-threaded, and reaches the outside only through
+ * the {@link coterie.replication.shard.Environment} and the storage engine.
  */
 @NullMarked
 package coterie.replication;

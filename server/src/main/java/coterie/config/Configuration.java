@@ -1,7 +1,7 @@
 package coterie.config;
 
-import coterie.replication.agreed.HostPort;
-import coterie.replication.vertx.PeerAuthenticator;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.transport.PeerAuthenticator;
 import coterie.security.Certificates;
 import coterie.storage.lmdb.LockedDirectory;
 import java.net.InetAddress;

@@ -1,6 +1,6 @@
 package coterie.config;
 
-import coterie.replication.agreed.HostPort;
+import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import java.nio.file.Path;

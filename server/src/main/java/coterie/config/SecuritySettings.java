@@ -1,7 +1,7 @@
 package coterie.config;
 
 import coterie.http.edge.AccessPolicy;
-import coterie.replication.vertx.PeerAuthenticator;
+import coterie.replication.transport.PeerAuthenticator;
 import coterie.security.AccessKeys;
 import coterie.security.Certificates;
 import coterie.security.Pem;

@@ -1,8 +1,8 @@
 package coterie.server;
 
 import coterie.config.NodeIdentity;
-import coterie.replication.agreed.HostPort;
-import coterie.replication.agreed.MemberAddress;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberAddress;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;

@@ -1,7 +1,7 @@
 package coterie.server;
 
 import coterie.config.NodeIdentity;
-import coterie.replication.agreed.HostPort;
+import coterie.replication.membership.metadata.HostPort;
 import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.net.ServerSocket;

@@ -1,10 +1,10 @@
 package coterie.server;
 
 import coterie.http.edge.HttpEdge;
-import coterie.replication.agreed.HostPort;
-import coterie.replication.vertx.NameLookup;
-import coterie.replication.vertx.ShardLoop;
-import coterie.replication.vertx.Sockets;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.transport.NameLookup;
+import coterie.replication.transport.ShardLoop;
+import coterie.replication.transport.Sockets;
 import io.netty.channel.Channel;
 import io.netty.channel.ChannelException;
 import io.netty.channel.ChannelOption;

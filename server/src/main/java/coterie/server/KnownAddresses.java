@@ -3,10 +3,10 @@ package coterie.server;
 import coterie.config.NodeIdentity;
 import coterie.http.admin.MemberAddresses;
 import coterie.replication.Node;
-import coterie.replication.agreed.HostPort;
-import coterie.replication.agreed.MemberAddress;
-import coterie.replication.vertx.PeerStatus;
-import coterie.replication.vertx.PeerTransport;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberAddress;
+import coterie.replication.transport.PeerStatus;
+import coterie.replication.transport.PeerTransport;
 import coterie.ring.NodeId;
 import org.jspecify.annotations.Nullable;
 

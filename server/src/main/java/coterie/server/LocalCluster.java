@@ -2,7 +2,7 @@ package coterie.server;
 
 import coterie.config.NodeIdentity;
 import coterie.config.Settings;
-import coterie.replication.agreed.HostPort;
+import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.NodeId;
 import java.io.IOException;
 import java.net.InetAddress;

@@ -1,8 +1,8 @@
 package coterie.server;
 
 import coterie.consensus.LogState;
-import coterie.replication.agreed.HostPort;
-import coterie.replication.paxos.DurableStateCodec;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.paxos.DurableStateCodec;
 import coterie.replication.shard.StateStore;
 import coterie.ring.NodeId;
 import coterie.storage.Mailbox;

@@ -3,7 +3,7 @@ package coterie.server;
 import coterie.replication.Node;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.EventListener;
-import coterie.replication.vertx.PeerTransport;
+import coterie.replication.transport.PeerTransport;
 import coterie.telemetry.Meters;
 import io.micrometer.core.instrument.MeterRegistry;
 import io.micrometer.core.instrument.binder.jvm.JvmGcMetrics;

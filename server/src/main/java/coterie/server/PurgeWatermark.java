@@ -1,8 +1,8 @@
 package coterie.server;
 
 import coterie.http.admin.BackupSource;
-import coterie.replication.agreed.ClusterMetadata;
-import coterie.replication.vertx.ShardLoop;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.transport.ShardLoop;
 import coterie.storage.lmdb.DurableFile;
 import java.io.IOException;
 import java.nio.ByteBuffer;

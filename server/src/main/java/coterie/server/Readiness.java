@@ -2,10 +2,10 @@ package coterie.server;
 
 import coterie.http.edge.ReadinessGate;
 import coterie.replication.Node;
-import coterie.replication.agreed.ClusterVersion;
-import coterie.replication.vertx.PeerStatus;
-import coterie.replication.vertx.PeerTransport;
-import coterie.replication.vertx.RejectionReason;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.transport.PeerStatus;
+import coterie.replication.transport.PeerTransport;
+import coterie.replication.transport.RejectionReason;
 import coterie.ring.NodeId;
 import coterie.server.StartupProgress.Contact;
 import coterie.storage.version.Value;

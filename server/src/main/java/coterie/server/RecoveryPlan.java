@@ -1,8 +1,8 @@
 package coterie.server;
 
 import coterie.consensus.Generation;
-import coterie.replication.agreed.ClusterMetadata;
-import coterie.replication.cluster.StoredLogSummary;
+import coterie.replication.membership.StoredLogSummary;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;

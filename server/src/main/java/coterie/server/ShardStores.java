@@ -1,7 +1,7 @@
 package coterie.server;
 
 import coterie.http.admin.NodeStatus;
-import coterie.replication.vertx.ShardLoop;
+import coterie.replication.transport.ShardLoop;
 import coterie.storage.CompactionStatus;
 import coterie.storage.StorageEngine;
 import coterie.storage.StorageStatistics;

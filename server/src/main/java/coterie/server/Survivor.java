@@ -1,7 +1,7 @@
 package coterie.server;
 
-import coterie.replication.agreed.ClusterMetadata;
-import coterie.replication.cluster.StoredLogSummary;
+import coterie.replication.membership.StoredLogSummary;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.ClusterId;
 import coterie.ring.NodeId;
 import java.nio.file.Path;

@@ -4,7 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import coterie.http.edge.AccessPolicy;
-import coterie.replication.agreed.HostPort;
+import coterie.replication.membership.metadata.HostPort;
 import coterie.ring.NodeId;
 import coterie.security.Secrets;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package coterie.benchmarks.charts;
 
-import coterie.consensus.simulation.ProtocolTrace;
+import coterie.simulator.consensus.ProtocolTrace;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;

@@ -1,14 +1,14 @@
 package coterie.benchmarks.components;
 
 import coterie.benchmarks.harness.ForkFlags;
-import coterie.replication.agreed.HostPort;
-import coterie.replication.message.Message;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.membership.metadata.HostPort;
 import coterie.replication.shard.PeerListener;
-import coterie.replication.vertx.PeerSettings;
-import coterie.replication.vertx.PeerTransport;
-import coterie.replication.vertx.ShardLoop;
+import coterie.replication.transport.PeerSettings;
+import coterie.replication.transport.PeerTransport;
+import coterie.replication.transport.ShardLoop;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.ClusterId;
 import coterie.ring.Epoch;
 import coterie.ring.Key;

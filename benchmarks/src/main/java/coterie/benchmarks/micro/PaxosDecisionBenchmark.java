@@ -12,7 +12,7 @@ import coterie.consensus.ReplicatedLog;
 import coterie.consensus.Snapshot;
 import coterie.consensus.StateMachine;
 import coterie.consensus.Voters;
-import coterie.replication.paxos.PaxosLog;
+import coterie.replication.membership.paxos.PaxosLog;
 import coterie.ring.NodeId;
 import java.util.ArrayDeque;
 import java.util.Collection;

@@ -6,7 +6,7 @@ import coterie.replication.api.Quorum;
 import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.register.Condition;
+import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.server.Server;
 import coterie.storage.version.CausalContext;

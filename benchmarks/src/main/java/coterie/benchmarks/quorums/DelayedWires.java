@@ -1,11 +1,11 @@
 package coterie.benchmarks.quorums;
 
-import coterie.replication.message.Message;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
-import coterie.replication.message.WriteRequest;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.PeerListener;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.NodeId;
 import coterie.server.TransportInterceptor;
 import coterie.storage.Mailbox;

@@ -11,7 +11,7 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.register.Condition;
+import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.server.Server;
 import java.util.List;

@@ -1,7 +1,7 @@
 package coterie.benchmarks.quorums;
 
-import coterie.replication.message.Message;
 import coterie.replication.shard.PeerListener;
+import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 
 /** Observes the messages between the nodes of one process. It may be called on any thread. */

@@ -1,15 +1,15 @@
 package coterie.benchmarks.repair;
 
-import coterie.replication.message.Gossip;
-import coterie.replication.message.Message;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
-import coterie.replication.message.RepairReply;
-import coterie.replication.message.RepairRequest;
-import coterie.replication.message.WriteRequest;
-import coterie.simulator.Frames;
-import coterie.simulator.Network;
-import coterie.simulator.VirtualTime;
+import coterie.replication.testkit.Frames;
+import coterie.replication.testkit.Network;
+import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.storage.testkit.VirtualTime;
 import java.util.EnumMap;
 import java.util.Map;
 import java.util.function.Consumer;

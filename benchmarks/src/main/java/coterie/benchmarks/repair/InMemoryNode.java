@@ -1,22 +1,22 @@
 package coterie.benchmarks.repair;
 
 import coterie.replication.Node;
-import coterie.replication.agreed.ClusterMetadata;
-import coterie.replication.message.Message;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.replication.shard.NodeSettings;
 import coterie.replication.shard.RepairSettings;
 import coterie.replication.shard.ShardParts;
+import coterie.replication.testkit.FakeEnvironment;
+import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.simulator.FakeEnvironment;
-import coterie.simulator.VirtualTime;
 import coterie.storage.Merge;
 import coterie.storage.SharedRecord;
 import coterie.storage.Slot;
 import coterie.storage.StorageEngine;
 import coterie.storage.UpdateListener;
-import coterie.storage.core.SimulatedDisk;
 import coterie.storage.core.StorageSettings;
+import coterie.storage.testkit.SimulatedDisk;
+import coterie.storage.testkit.VirtualTime;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BiConsumer;

@@ -1,13 +1,13 @@
 package coterie.benchmarks.repair;
 
-import coterie.replication.message.Message;
 import coterie.replication.repair.AntiEntropyStatus;
+import coterie.replication.transport.message.Message;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import coterie.ring.Ring;
-import coterie.simulator.VirtualTime;
 import coterie.storage.UpdateListener;
 import coterie.storage.UpdateOutcome;
+import coterie.storage.testkit.VirtualTime;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.function.BooleanSupplier;

@@ -2,12 +2,12 @@ package coterie.benchmarks.simulation;
 
 import com.fasterxml.jackson.databind.ObjectMapper;
 import coterie.benchmarks.charts.SequenceChart;
-import coterie.cli.StandardStream;
-import coterie.cli.Subcommand;
-import coterie.cli.ToolCommands;
+import coterie.cli.command.StandardStream;
+import coterie.cli.command.Subcommand;
+import coterie.cli.command.ToolCommands;
 import coterie.config.FileProblem;
-import coterie.consensus.simulation.ProtocolDemo;
-import coterie.replication.transaction.CommitDemo;
+import coterie.simulator.commit.CommitDemo;
+import coterie.simulator.consensus.ProtocolDemo;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;

@@ -1,10 +1,10 @@
 package coterie.benchmarks.simulation;
 
-import coterie.cli.StandardStream;
+import coterie.cli.command.StandardStream;
 import coterie.config.FileProblem;
-import coterie.consensus.simulation.Epidemic;
-import coterie.consensus.simulation.LogCosts;
-import coterie.consensus.simulation.LogProtocol;
+import coterie.simulator.consensus.Epidemic;
+import coterie.simulator.consensus.LogCosts;
+import coterie.simulator.consensus.LogProtocol;
 import java.io.IOException;
 import java.nio.ByteBuffer;
 import java.nio.charset.StandardCharsets;

@@ -1,6 +1,6 @@
 package coterie.benchmarks.simulation;
 
-import coterie.simulator.Seeds;
+import coterie.replication.testkit.Seeds;
 import picocli.CommandLine.ITypeConverter;
 import picocli.CommandLine.TypeConversionException;
 

@@ -1,14 +1,14 @@
 package coterie.benchmarks.simulation;
 
-import coterie.cli.Subcommand;
-import coterie.cli.ToolCommands;
-import coterie.consensus.simulation.LogProtocol;
-import coterie.replication.simulation.PlantedFault;
-import coterie.replication.simulation.Scenario;
-import coterie.replication.simulation.Simulation;
-import coterie.replication.simulation.Violation;
-import coterie.replication.transaction.CommitDemo;
-import coterie.simulator.Seeds;
+import coterie.cli.command.Subcommand;
+import coterie.cli.command.ToolCommands;
+import coterie.replication.testkit.Seeds;
+import coterie.simulator.cluster.PlantedFault;
+import coterie.simulator.cluster.Scenario;
+import coterie.simulator.cluster.Simulation;
+import coterie.simulator.cluster.Violation;
+import coterie.simulator.commit.CommitDemo;
+import coterie.simulator.consensus.LogProtocol;
 import java.io.PrintWriter;
 import java.util.List;
 import java.util.Locale;

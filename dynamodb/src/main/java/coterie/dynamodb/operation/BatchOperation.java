@@ -13,7 +13,7 @@ import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
-import coterie.replication.agreed.Grant.Role;
+import coterie.replication.membership.metadata.Grant.Role;
 import coterie.ring.Key;
 import java.util.ArrayList;
 import java.util.HashSet;

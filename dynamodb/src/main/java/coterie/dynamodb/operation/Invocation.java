@@ -11,7 +11,7 @@ import coterie.dynamodb.table.EchoedOptions;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
-import coterie.replication.agreed.Grant.Role;
+import coterie.replication.membership.metadata.Grant.Role;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;

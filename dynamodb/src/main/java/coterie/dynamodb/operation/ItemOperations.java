@@ -1,7 +1,7 @@
 package coterie.dynamodb.operation;
 
 import com.fasterxml.jackson.databind.node.ObjectNode;
-import coterie.replication.agreed.Grant.Role;
+import coterie.replication.membership.metadata.Grant.Role;
 import java.util.concurrent.CompletableFuture;
 
 /** {@code GetItem}, {@code PutItem}, {@code UpdateItem} and {@code DeleteItem}. */

@@ -17,7 +17,7 @@ import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.Item;
-import coterie.replication.agreed.Grant.Role;
+import coterie.replication.membership.metadata.Grant.Role;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;

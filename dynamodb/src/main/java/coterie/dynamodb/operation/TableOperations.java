@@ -14,7 +14,7 @@ import coterie.dynamodb.table.TableChanges;
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.DynamoJson;
 import coterie.dynamodb.value.ErrorType;
-import coterie.replication.agreed.Grant.Role;
+import coterie.replication.membership.metadata.Grant.Role;
 import coterie.replication.shard.Environment;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.UnaryOperator;

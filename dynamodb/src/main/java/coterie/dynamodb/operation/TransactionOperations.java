@@ -10,7 +10,7 @@ import coterie.dynamodb.store.Mutation;
 import coterie.dynamodb.table.ItemRules;
 import coterie.dynamodb.table.Table;
 import coterie.dynamodb.value.DynamoJson;
-import coterie.replication.agreed.Grant.Role;
+import coterie.replication.membership.metadata.Grant.Role;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Function;

@@ -1,7 +1,7 @@
 package coterie.dynamodb.store;
 
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.StrongKeys;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.ring.Key;
 import coterie.ring.Partitioner;

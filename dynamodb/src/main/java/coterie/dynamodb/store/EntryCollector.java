@@ -2,7 +2,7 @@ package coterie.dynamodb.store;
 
 import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.api.TransactionRequest.Part;
-import coterie.replication.register.Condition;
+import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.version.Tombstone;
 import java.util.Collection;

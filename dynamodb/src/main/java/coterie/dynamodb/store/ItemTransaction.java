@@ -14,7 +14,7 @@ import coterie.replication.api.SnapshotOutcome;
 import coterie.replication.api.StrongOutcome.Found;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
-import coterie.replication.register.Condition;
+import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import java.util.ArrayList;

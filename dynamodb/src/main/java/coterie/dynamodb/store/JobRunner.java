@@ -4,11 +4,11 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import coterie.dynamodb.table.Table;
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.StrongOutcome.Found;
-import coterie.replication.register.Condition;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.strong.register.Condition;
 import coterie.storage.KeyRange;
 import coterie.storage.version.Tombstone;
 import java.util.HashMap;

@@ -5,7 +5,6 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.ErrorType;
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.Failure;
 import coterie.replication.api.ListOutcome;
 import coterie.replication.api.ListRequest;
@@ -19,8 +18,9 @@ import coterie.replication.api.StrongRequest;
 import coterie.replication.api.TransactionOutcome;
 import coterie.replication.api.TransactionRequest;
 import coterie.replication.api.TransactionRequest.Part;
-import coterie.replication.register.Condition;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.replication.shard.Backoff;
+import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.KeyRange;
 import coterie.storage.version.Tombstone;

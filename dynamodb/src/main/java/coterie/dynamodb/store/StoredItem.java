@@ -3,7 +3,7 @@ package coterie.dynamodb.store;
 import coterie.dynamodb.value.Item;
 import coterie.dynamodb.value.ItemCodec;
 import coterie.replication.api.StrongOutcome.Found;
-import coterie.replication.register.Condition;
+import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.binary.Input;
 import coterie.storage.binary.MalformedException;

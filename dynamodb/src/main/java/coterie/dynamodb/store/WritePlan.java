@@ -8,7 +8,7 @@ import coterie.dynamodb.value.DynamoException;
 import coterie.dynamodb.value.Item;
 import coterie.dynamodb.value.Scalar;
 import coterie.replication.api.TransactionRequest.Part;
-import coterie.replication.register.Condition;
+import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.version.Content;
 import coterie.storage.version.Tombstone;

@@ -6,7 +6,7 @@ import coterie.advice.Advice;
 import coterie.http.edge.RequestRejectedException;
 import coterie.http.edge.RequestTarget;
 import coterie.replication.api.BucketProperties;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.text.Quantities;
 import java.time.Duration;
 import java.util.Map;

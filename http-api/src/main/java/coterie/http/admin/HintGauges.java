@@ -1,6 +1,6 @@
 package coterie.http.admin;
 
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;
 import coterie.telemetry.Meters;

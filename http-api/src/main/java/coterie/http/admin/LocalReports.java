@@ -8,7 +8,7 @@ import coterie.console.TrafficReport;
 import coterie.http.edge.ReadinessGate;
 import coterie.http.edge.RequestMeter;
 import coterie.replication.api.StrongKeys;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;
 import coterie.storage.ShardMap;

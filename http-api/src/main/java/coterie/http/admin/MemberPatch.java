@@ -2,7 +2,7 @@ package coterie.http.admin;
 
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.edge.RequestRejectedException;
-import coterie.replication.agreed.Command;
+import coterie.replication.membership.metadata.Command;
 import coterie.ring.Member;
 import coterie.ring.NodeId;
 import java.nio.charset.StandardCharsets;

@@ -4,7 +4,7 @@ import coterie.http.document.HintsDocument;
 import coterie.http.document.HintsDocument.Unverified;
 import coterie.http.document.NodeDocument;
 import coterie.http.edge.HttpExchange;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.ring.NodeId;
 import coterie.storage.HintCount;

@@ -1,7 +1,7 @@
 package coterie.http.admin;
 
 import coterie.http.document.ChangeDocument;
-import coterie.replication.message.TransferStatus;
+import coterie.replication.transport.message.TransferStatus;
 import coterie.ring.Epoch;
 import coterie.ring.IncomingReplica;
 import coterie.ring.Membership;

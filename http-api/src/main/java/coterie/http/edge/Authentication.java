@@ -2,9 +2,9 @@ package coterie.http.edge;
 
 import com.github.benmanes.caffeine.cache.Cache;
 import com.github.benmanes.caffeine.cache.Caffeine;
-import coterie.replication.agreed.Credential;
-import coterie.replication.agreed.Grant;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
 import coterie.security.AccessTokens;
 import coterie.security.Secrets;
 import coterie.security.TokenRotation;

@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-import coterie.replication.vertx.PeerAuthenticator;
+import coterie.replication.transport.PeerAuthenticator;
 import io.micrometer.core.instrument.Counter;
 import io.netty.channel.Channel;
 import io.netty.handler.ssl.SslHandler;

@@ -1,9 +1,9 @@
 package coterie.http.edge;
 
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.Failure;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.storage.version.Value;
 import coterie.text.Quantities;
 import io.vertx.core.MultiMap;

@@ -2,10 +2,10 @@ package coterie.http.edge;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import coterie.replication.agreed.ClusterMetadata;
-import coterie.replication.agreed.StrongKeyMetadata;
 import coterie.replication.api.RequestTrace;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.StrongKeyMetadata;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

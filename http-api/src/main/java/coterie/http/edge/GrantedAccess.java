@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-import coterie.replication.agreed.Credential;
+import coterie.replication.membership.metadata.Credential;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;

@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.telemetry.Meters;
 import coterie.telemetry.Spans;
 import io.netty.channel.AdaptiveRecvByteBufAllocator;

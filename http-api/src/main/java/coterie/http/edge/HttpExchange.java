@@ -1,6 +1,6 @@
 package coterie.http.edge;
 
-import coterie.replication.agreed.Credential;
+import coterie.replication.membership.metadata.Credential;
 import io.netty.buffer.Unpooled;
 import io.vertx.core.Completable;
 import io.vertx.core.Future;

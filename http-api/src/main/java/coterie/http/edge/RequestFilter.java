@@ -1,7 +1,7 @@
 package coterie.http.edge;
 
-import coterie.replication.agreed.Credential;
-import coterie.replication.agreed.Grant;
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
 import io.vertx.core.http.HttpServerResponse;
 
 /**

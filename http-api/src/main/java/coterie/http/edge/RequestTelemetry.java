@@ -1,9 +1,9 @@
 package coterie.http.edge;
 
-import coterie.replication.agreed.Command;
-import coterie.replication.agreed.Credential;
 import coterie.replication.api.RequestTrace;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.Credential;
 import coterie.ring.Key;
 import coterie.telemetry.Logging;
 import coterie.telemetry.Spans;

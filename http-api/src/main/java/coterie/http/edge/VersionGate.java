@@ -1,8 +1,8 @@
 package coterie.http.edge;
 
-import coterie.replication.agreed.ClusterVersion;
 import coterie.replication.api.Failure;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 
 /** Rejects requests for features that the cluster's version does not have yet. */

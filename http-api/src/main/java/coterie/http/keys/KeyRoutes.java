@@ -13,7 +13,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.KeyWrite;
 import coterie.replication.api.ReadOutcome;
 import coterie.replication.api.WriteOutcome;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;

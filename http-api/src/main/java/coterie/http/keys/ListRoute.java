@@ -14,7 +14,7 @@ import coterie.replication.api.ListRequest;
 import coterie.replication.api.RangeOutcome;
 import coterie.replication.api.RangeRequest;
 import coterie.replication.api.ReplicaCount;
-import coterie.replication.cluster.ClusterView;
+import coterie.replication.membership.ClusterView;
 import coterie.ring.Key;
 import coterie.storage.KeyRange;
 import java.nio.charset.StandardCharsets;

@@ -20,7 +20,7 @@ import coterie.replication.api.ReplicaCount;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.register.Condition;
+import coterie.replication.strong.register.Condition;
 import coterie.ring.Key;
 import coterie.storage.version.Tombstone;
 import java.util.Iterator;

@@ -4,7 +4,7 @@ import coterie.replication.api.Failure;
 import coterie.replication.api.StrongKeys;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.register.Condition;
+import coterie.replication.strong.register.Condition;
 import java.util.function.BiConsumer;
 
 /**

@@ -5,7 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.cluster.ProposalResult;
+import coterie.replication.membership.ProposalResult;
 import coterie.ring.RingChangeResult;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;

@@ -6,7 +6,7 @@ import com.fasterxml.jackson.databind.JsonNode;
 import coterie.http.ApiServer;
 import coterie.http.FakeRepair;
 import coterie.http.RawClient;
-import coterie.replication.agreed.Command;
+import coterie.replication.membership.metadata.Command;
 import coterie.replication.repair.PeerRepairStatus;
 import coterie.ring.Member;
 import coterie.ring.NodeId;

@@ -6,8 +6,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.RawClient;
-import coterie.replication.agreed.Command;
-import coterie.replication.agreed.MetadataCodec;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.MetadataCodec;
 import coterie.ring.ClusterId;
 import coterie.security.Secrets;
 import io.vertx.core.http.HttpMethod;

@@ -11,7 +11,7 @@ import coterie.http.FakeStrongKeys;
 import coterie.http.RawClient;
 import coterie.manual.ManualPage;
 import coterie.replication.api.StrongOutcome;
-import coterie.replication.register.Version;
+import coterie.replication.strong.register.Version;
 import java.util.List;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AutoClose;

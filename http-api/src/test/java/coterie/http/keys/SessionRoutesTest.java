@@ -5,9 +5,9 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import coterie.http.ApiServer;
 import coterie.http.FakeStore;
-import coterie.replication.agreed.Command;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Quorum;
+import coterie.replication.membership.metadata.Command;
 import java.util.List;
 import org.junit.jupiter.api.AutoClose;
 import org.junit.jupiter.api.Test;

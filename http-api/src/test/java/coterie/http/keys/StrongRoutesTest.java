@@ -11,7 +11,7 @@ import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.register.FencingToken;
+import coterie.replication.strong.register.FencingToken;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.List;

@@ -1,8 +1,8 @@
 package coterie.replication.api;
 
-import coterie.replication.register.FencingToken;
-import coterie.replication.register.RegisterState;
-import coterie.replication.register.Version;
+import coterie.replication.strong.register.FencingToken;
+import coterie.replication.strong.register.RegisterState;
+import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
 import coterie.storage.version.Content;
 import org.jspecify.annotations.Nullable;

@@ -1,12 +1,12 @@
 package coterie.replication.api;
 
-import coterie.replication.register.Condition;
-import coterie.replication.register.FencingToken;
-import coterie.replication.register.Intent;
-import coterie.replication.register.RegisterOperation;
-import coterie.replication.register.RegisterResult;
-import coterie.replication.register.RegisterState;
-import coterie.replication.register.Version;
+import coterie.replication.strong.register.Condition;
+import coterie.replication.strong.register.FencingToken;
+import coterie.replication.strong.register.Intent;
+import coterie.replication.strong.register.RegisterOperation;
+import coterie.replication.strong.register.RegisterResult;
+import coterie.replication.strong.register.RegisterState;
+import coterie.replication.strong.register.Version;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.version.Value;

@@ -1,6 +1,6 @@
 package coterie.replication.api;
 
-import coterie.replication.register.Version;
+import coterie.replication.strong.register.Version;
 import coterie.ring.Key;
 
 /**

@@ -1,7 +1,7 @@
 package coterie.replication.api;
 
-import coterie.replication.register.Condition;
-import coterie.replication.register.FencingToken;
+import coterie.replication.strong.register.Condition;
+import coterie.replication.strong.register.FencingToken;
 import coterie.ring.Key;
 import coterie.storage.version.Value;
 import java.util.Comparator;

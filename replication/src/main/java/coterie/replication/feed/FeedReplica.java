@@ -1,12 +1,12 @@
 package coterie.replication.feed;
 
-import coterie.replication.message.FeedPeerRequest;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
-import coterie.replication.replica.Completeness;
+import coterie.replication.quorum.replica.Completeness;
 import coterie.replication.shard.ShardContext;
 import coterie.replication.strong.StoredCells;
 import coterie.replication.strong.StrongShard;
+import coterie.replication.transport.message.FeedPeerRequest;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

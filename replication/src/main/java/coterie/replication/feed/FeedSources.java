@@ -1,9 +1,9 @@
 package coterie.replication.feed;
 
-import coterie.replication.agreed.StrongKeyMetadata;
 import coterie.replication.api.BucketProperties;
 import coterie.replication.api.FeedCursor;
 import coterie.replication.api.FeedCursor.ShardId;
+import coterie.replication.membership.metadata.StrongKeyMetadata;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

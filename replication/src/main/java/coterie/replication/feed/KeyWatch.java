@@ -1,8 +1,8 @@
 package coterie.replication.feed;
 
-import coterie.replication.message.FeedPeerRequest;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.FeedPeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Stamp;

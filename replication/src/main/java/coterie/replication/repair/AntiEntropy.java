@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.hint.DroppedHintRepair;
+import coterie.replication.repair.hint.DroppedHintRepair;
 import coterie.replication.shard.Environment;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;

@@ -1,14 +1,14 @@
 package coterie.replication.repair;
 
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.RepairReply;
-import coterie.replication.message.RepairRequest;
-import coterie.replication.message.RepairRequest.Phase;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.Operation;
 import coterie.replication.shard.PageLoop;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.replication.transport.message.RepairRequest.Phase;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

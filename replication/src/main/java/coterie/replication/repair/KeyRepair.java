@@ -1,11 +1,11 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
-import coterie.replication.replica.Completeness;
+import coterie.replication.quorum.replica.Completeness;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ReplicationOperation;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;

@@ -1,11 +1,11 @@
 package coterie.replication.repair;
 
-import coterie.replication.message.RepairReply;
-import coterie.replication.message.RepairRequest;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.DeliveryOperation;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.storage.Scan;
 import java.util.ArrayDeque;

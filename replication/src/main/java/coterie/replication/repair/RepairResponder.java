@@ -1,11 +1,11 @@
 package coterie.replication.repair;
 
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerReply.Reason;
-import coterie.replication.message.RepairReply;
-import coterie.replication.message.RepairRequest;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.Reason;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.HashRange;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

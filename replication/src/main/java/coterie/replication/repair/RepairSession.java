@@ -1,12 +1,12 @@
 package coterie.replication.repair;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.RepairRequest;
 import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.NoReply;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.replica.Completeness;
+import coterie.replication.quorum.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PageLoop;

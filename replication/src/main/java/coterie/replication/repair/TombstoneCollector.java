@@ -1,11 +1,11 @@
 package coterie.replication.repair;
 
-import coterie.replication.hint.HintAges;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.RepairReply;
-import coterie.replication.message.RepairRequest;
-import coterie.replication.replica.PrunedContextEntries;
+import coterie.replication.quorum.replica.PrunedContextEntries;
+import coterie.replication.repair.hint.HintAges;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.Member;
 import coterie.ring.NodeId;

@@ -1,6 +1,6 @@
 package coterie.replication.repair;
 
-import coterie.replication.replica.PrunedContextEntries;
+import coterie.replication.quorum.replica.PrunedContextEntries;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
 import coterie.ring.Key;

@@ -1,12 +1,12 @@
 package coterie.replication.repair;
 
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.RepairReply;
-import coterie.replication.message.RepairRequest;
-import coterie.replication.replica.Completeness;
+import coterie.replication.quorum.replica.Completeness;
 import coterie.replication.shard.BackgroundBudget;
 import coterie.replication.shard.ReplicaPlacement;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.ExpectedVersion;

@@ -1,9 +1,9 @@
 package coterie.replication.repair;
 
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.RepairReply;
-import coterie.replication.message.RepairRequest;
 import coterie.replication.shard.Operation;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
 import coterie.ring.PartitionId;
 import coterie.storage.merkle.TreeQuery;
 import coterie.storage.merkle.TreeShape;

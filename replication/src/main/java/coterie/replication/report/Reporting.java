@@ -4,10 +4,10 @@ import static java.nio.charset.StandardCharsets.UTF_8;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.ReportService;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest.ReportRequest;
 import coterie.replication.shard.Call;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest.ReportRequest;
 import coterie.ring.NodeId;
 import coterie.storage.Mailbox;
 import java.util.function.Consumer;

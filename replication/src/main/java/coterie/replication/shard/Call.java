@@ -1,8 +1,8 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;

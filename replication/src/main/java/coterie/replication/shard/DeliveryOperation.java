@@ -1,7 +1,7 @@
 package coterie.replication.shard;
 
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.WriteRequest;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Change;

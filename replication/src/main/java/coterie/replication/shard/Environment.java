@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.message.Message;
+import coterie.replication.transport.message.Message;
 import coterie.ring.NodeId;
 import java.util.random.RandomGenerator;
 

@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.agreed.ClusterVersion;
+import coterie.replication.membership.metadata.ClusterVersion;
 import coterie.ring.Key;
 import coterie.storage.Change;
 import coterie.storage.CommitStep;

@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.message.PeerReply;
+import coterie.replication.transport.message.PeerReply;
 import coterie.ring.NodeId;
 import java.util.function.Consumer;
 

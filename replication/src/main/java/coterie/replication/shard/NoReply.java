@@ -1,7 +1,7 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.PeerReply;
+import coterie.replication.transport.message.PeerReply;
 import org.jspecify.annotations.Nullable;
 
 /**

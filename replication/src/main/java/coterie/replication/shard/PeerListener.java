@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.message.Message;
+import coterie.replication.transport.message.Message;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 

@@ -1,9 +1,9 @@
 package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.message.Message;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerRequest;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
 import coterie.ring.NodeId;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;

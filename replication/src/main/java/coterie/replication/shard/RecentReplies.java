@@ -1,7 +1,7 @@
 package coterie.replication.shard;
 
-import coterie.replication.message.MessageCodec;
-import coterie.replication.message.PeerReply;
+import coterie.replication.transport.message.MessageCodec;
+import coterie.replication.transport.message.PeerReply;
 import coterie.ring.NodeId;
 import coterie.storage.binary.MalformedException;
 import coterie.storage.binary.Output;

@@ -2,8 +2,8 @@ package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.WriteRequest;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.WriteRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.Target;

@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.agreed.LeaseMetadata;
+import coterie.replication.membership.metadata.LeaseMetadata;
 
 /**
  * The configuration of ring leases and of the metadata log's voters.

@@ -1,7 +1,7 @@
 package coterie.replication.shard;
 
-import coterie.replication.agreed.ClusterMetadata;
 import coterie.replication.api.BucketProperties;
+import coterie.replication.membership.metadata.ClusterMetadata;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;

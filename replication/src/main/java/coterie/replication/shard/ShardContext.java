@@ -3,7 +3,7 @@ package coterie.replication.shard;
 import coterie.replication.api.Failure;
 import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongRequest;
-import coterie.replication.message.PeerReply;
+import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

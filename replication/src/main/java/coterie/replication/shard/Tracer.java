@@ -2,7 +2,7 @@ package coterie.replication.shard;
 
 import coterie.replication.api.Failure.ReplicaState;
 import coterie.replication.api.RequestTrace;
-import coterie.replication.message.PeerReply;
+import coterie.replication.transport.message.PeerReply;
 import coterie.ring.NodeId;
 import coterie.ring.Target;
 import java.util.List;

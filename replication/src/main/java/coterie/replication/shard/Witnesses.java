@@ -1,6 +1,6 @@
 package coterie.replication.shard;
 
-import coterie.replication.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.PositionReport;
 import coterie.ring.NodeId;
 import java.util.List;
 

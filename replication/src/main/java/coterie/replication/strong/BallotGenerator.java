@@ -1,7 +1,7 @@
 package coterie.replication.strong;
 
-import coterie.replication.register.Ballot;
-import coterie.replication.register.Version;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.Version;
 import java.util.random.RandomGenerator;
 
 /** Generates unique ballots and versions for one shard, during one run of the process. */

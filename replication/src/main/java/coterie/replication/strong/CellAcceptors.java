@@ -1,10 +1,10 @@
 package coterie.replication.strong;
 
-import coterie.replication.register.Acceptor;
-import coterie.replication.register.PartitionState;
-import coterie.replication.register.PartitionState.Part;
-import coterie.replication.register.Register;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.Acceptor;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.Part;
+import coterie.replication.strong.register.Register;
 import coterie.ring.Key;
 import coterie.storage.Cell;
 import coterie.storage.Cells;

@@ -4,7 +4,7 @@ import coterie.replication.api.StrongOutcome;
 import coterie.replication.api.StrongOutcome.Unresolved;
 import coterie.replication.api.StrongRequest;
 import coterie.replication.shard.Environment;
-import coterie.replication.transaction.TransactionCleanup;
+import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.ring.Key;
 import java.util.HashMap;
 import java.util.Map;

@@ -1,9 +1,9 @@
 package coterie.replication.strong;
 
-import coterie.replication.agreed.RegisteredDisk;
-import coterie.replication.register.PartitionState;
-import coterie.replication.register.PartitionState.Part;
-import coterie.replication.register.RegisterCodec;
+import coterie.replication.membership.metadata.RegisteredDisk;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.Part;
+import coterie.replication.strong.register.RegisterCodec;
 import coterie.ring.PartitionId;
 import coterie.storage.Cell;
 import coterie.storage.Cells;

@@ -1,12 +1,12 @@
 package coterie.replication.strong;
 
-import coterie.replication.register.Ballot;
-import coterie.replication.register.Receipts;
-import coterie.replication.register.RegisterOperation;
-import coterie.replication.register.RegisterResult;
-import coterie.replication.register.RequestId;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.Receipts;
+import coterie.replication.strong.register.RegisterOperation;
+import coterie.replication.strong.register.RegisterResult;
+import coterie.replication.strong.register.RequestId;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import java.nio.ByteBuffer;

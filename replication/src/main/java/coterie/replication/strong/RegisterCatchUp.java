@@ -1,15 +1,15 @@
 package coterie.replication.strong;
 
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerReply.Reason;
-import coterie.replication.message.RegisterReply;
-import coterie.replication.message.RegisterReply.Registers.Held;
-import coterie.replication.message.RegisterRequest;
-import coterie.replication.register.AcceptorSet;
-import coterie.replication.register.PartitionState;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.Call;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.AcceptorSet;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.Reason;
+import coterie.replication.transport.message.RegisterReply;
+import coterie.replication.transport.message.RegisterReply.Registers.Held;
+import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.NodeId;

@@ -1,12 +1,12 @@
 package coterie.replication.strong;
 
-import coterie.replication.register.Ballot;
-import coterie.replication.register.PartitionState;
-import coterie.replication.register.Receipts;
-import coterie.replication.register.Register;
-import coterie.replication.register.Register.Knowledge;
-import coterie.replication.register.RegisterCodec;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.Receipts;
+import coterie.replication.strong.register.Register;
+import coterie.replication.strong.register.Register.Knowledge;
+import coterie.replication.strong.register.RegisterCodec;
 import coterie.ring.Key;
 import coterie.storage.Cell;
 import coterie.storage.Cells;

@@ -1,15 +1,15 @@
 package coterie.replication.strong;
 
-import coterie.replication.register.Acceptor;
-import coterie.replication.register.AcceptorReply;
-import coterie.replication.register.AcceptorRequest;
-import coterie.replication.register.AcceptorSet;
-import coterie.replication.register.Ballot;
-import coterie.replication.register.RegisterOperation;
-import coterie.replication.register.RegisterState;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transaction.TransactionCleanup;
+import coterie.replication.strong.register.Acceptor;
+import coterie.replication.strong.register.AcceptorReply;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.AcceptorSet;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.RegisterOperation;
+import coterie.replication.strong.register.RegisterState;
+import coterie.replication.strong.transaction.TransactionCleanup;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.storage.CellListener;

@@ -1,16 +1,16 @@
 package coterie.replication.strong;
 
-import coterie.replication.message.PeerReply;
-import coterie.replication.message.PeerReply.Reason;
-import coterie.replication.message.RegisterReply;
-import coterie.replication.message.RegisterReply.Registers.Held;
-import coterie.replication.message.RegisterRequest;
-import coterie.replication.register.AcceptorRequest;
-import coterie.replication.register.Ballot;
-import coterie.replication.register.PartitionState;
-import coterie.replication.register.PartitionState.Part;
-import coterie.replication.register.Register;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.Part;
+import coterie.replication.strong.register.Register;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerReply.Reason;
+import coterie.replication.transport.message.RegisterReply;
+import coterie.replication.transport.message.RegisterReply.Registers.Held;
+import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import coterie.storage.CellScan;

@@ -1,11 +1,11 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.Failure;
-import coterie.replication.register.AcceptorReply;
-import coterie.replication.register.AcceptorRequest;
-import coterie.replication.register.RegisterOperation;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.AcceptorReply;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.RegisterOperation;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.storage.Stamp;

@@ -1,7 +1,7 @@
 package coterie.replication.strong;
 
-import coterie.replication.register.PartitionState;
-import coterie.replication.register.Register;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.Register;
 import coterie.storage.Cell;
 import coterie.storage.Stamp;
 import org.jspecify.annotations.Nullable;

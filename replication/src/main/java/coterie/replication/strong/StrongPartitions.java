@@ -1,11 +1,11 @@
 package coterie.replication.strong;
 
-import coterie.replication.agreed.RegisteredDisk;
-import coterie.replication.agreed.StrongKeyMetadata;
-import coterie.replication.register.PartitionState;
-import coterie.replication.register.PartitionState.Part;
+import coterie.replication.membership.metadata.RegisteredDisk;
+import coterie.replication.membership.metadata.StrongKeyMetadata;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.Part;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

@@ -1,11 +1,11 @@
 package coterie.replication.strong;
 
-import coterie.replication.agreed.StrongKeyMetadata;
 import coterie.replication.api.Failure;
 import coterie.replication.api.Failure.ReplicaReport;
 import coterie.replication.api.Failure.ReplicaState;
-import coterie.replication.register.AcceptorSet;
+import coterie.replication.membership.metadata.StrongKeyMetadata;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.AcceptorSet;
 import coterie.ring.Key;
 import coterie.ring.MemberState;
 import coterie.ring.NodeId;

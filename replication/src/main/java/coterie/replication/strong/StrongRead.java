@@ -1,13 +1,13 @@
 package coterie.replication.strong;
 
 import coterie.replication.api.RequestTrace;
-import coterie.replication.register.AcceptorReply;
-import coterie.replication.register.AcceptorRequest;
-import coterie.replication.register.AcceptorSet;
-import coterie.replication.register.Proposal;
-import coterie.replication.register.QuorumRead;
-import coterie.replication.register.Version;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.AcceptorReply;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.AcceptorSet;
+import coterie.replication.strong.register.Proposal;
+import coterie.replication.strong.register.QuorumRead;
+import coterie.replication.strong.register.Version;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import java.util.List;

@@ -1,17 +1,17 @@
 package coterie.replication.strong;
 
-import coterie.replication.message.RegisterReply;
-import coterie.replication.message.RegisterRequest;
-import coterie.replication.register.AcceptorRequest;
-import coterie.replication.register.Ballot;
-import coterie.replication.register.PartitionState;
-import coterie.replication.register.PartitionState.Part;
-import coterie.replication.register.Register;
 import coterie.replication.shard.Call;
 import coterie.replication.shard.Event;
 import coterie.replication.shard.PageLoop;
 import coterie.replication.shard.ShardContext;
-import coterie.replication.transaction.TransactionCleanup;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.Part;
+import coterie.replication.strong.register.Register;
+import coterie.replication.strong.transaction.TransactionCleanup;
+import coterie.replication.transport.message.RegisterReply;
+import coterie.replication.transport.message.RegisterRequest;
 import coterie.ring.Key;
 import coterie.ring.NodeId;
 import coterie.ring.PartitionId;

@@ -1,10 +1,10 @@
 package coterie.replication.strong;
 
-import coterie.replication.register.PartitionState;
-import coterie.replication.register.PartitionState.Part;
 import coterie.replication.shard.Backoff;
 import coterie.replication.shard.JobQueue;
 import coterie.replication.shard.ShardContext;
+import coterie.replication.strong.register.PartitionState;
+import coterie.replication.strong.register.PartitionState.Part;
 import coterie.ring.Key;
 import coterie.ring.PartitionId;
 import java.util.LinkedHashMap;

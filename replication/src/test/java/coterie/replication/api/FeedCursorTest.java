@@ -3,12 +3,12 @@ package coterie.replication.api;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import coterie.replication.agreed.ClusterMetadata;
-import coterie.replication.agreed.Command;
-import coterie.replication.message.FeedPeerRequest;
-import coterie.replication.message.Message;
-import coterie.replication.message.MessageCodec;
-import coterie.replication.message.PeerReply;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.transport.message.FeedPeerRequest;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.MessageCodec;
+import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.Key;
 import coterie.ring.Member;

@@ -2,7 +2,7 @@ package coterie.replication.shard;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import coterie.replication.message.PeerReply;
+import coterie.replication.transport.message.PeerReply;
 import coterie.ring.Epoch;
 import coterie.ring.NodeId;
 import coterie.ring.property.Gen;

@@ -401,7 +401,7 @@ public final class Engine implements StorageEngine {
         return queue;
     }
 
-    WriteBuffers layers() {
+    public WriteBuffers layers() {
         return layers;
     }
 

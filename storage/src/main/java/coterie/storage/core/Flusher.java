@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only the writer calls it. A failed commit is retried once, or indefinitely if the disk is
  * full, because the data is safe in the log. Any other failure stops the shard.
  */
-final class Flusher {
+public final class Flusher {
 
     /** How long a full disk is left alone before it is asked again. */
     private static final long PAUSE_NANOS = 1_000_000_000L;
@@ -30,7 +30,7 @@ final class Flusher {
      */
     static final int PIECE_ROWS = 128;
 
-    static final int PAGE_BYTES = 4 << 10;
+    public static final int PAGE_BYTES = 4 << 10;
 
     /**
      * How many times as fast as the next batch fills or ages the pieces go, so that the writer

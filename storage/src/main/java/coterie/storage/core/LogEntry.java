@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  *   u32  bytes of the value, and the value; all bits set where the row is removed
  * </pre>
  */
-final class LogEntry {
+public final class LogEntry {
 
     private static final int FORMAT = 1;
     private static final int REMOVED = -1;
@@ -41,7 +41,7 @@ final class LogEntry {
 
     /** Receives the decoded rows. */
     @FunctionalInterface
-    interface Visitor {
+    public interface Visitor {
         /**
          * A row.
          *
@@ -58,7 +58,7 @@ final class LogEntry {
 
     /** Supplies the values that a record's delta omits. */
     @FunctionalInterface
-    interface Completion {
+    public interface Completion {
 
         /** The whole siblings, or null to skip the row. */
         @Nullable Siblings of(byte[] recordKey, SiblingsDelta delta);
@@ -138,7 +138,7 @@ final class LogEntry {
      * @return the state after it
      * @throws MalformedException if nothing can have written it. Some rows may have been shown then
      */
-    static ShardState decode(ByteBuffer entry, Completion completion, Visitor visitor)
+    public static ShardState decode(ByteBuffer entry, Completion completion, Visitor visitor)
             throws MalformedException {
         return walk(
                 entry,

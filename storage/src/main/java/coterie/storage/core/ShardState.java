@@ -18,7 +18,7 @@ import java.util.zip.CRC32C;
  *     this having been acknowledged yet
  * @param run the random number that marks the log entries written since the last start
  */
-record ShardState(
+public record ShardState(
         long incarnation,
         long sequence,
         boolean clean,
@@ -49,7 +49,7 @@ record ShardState(
         return bytes;
     }
 
-    static ShardState decode(ByteBuffer bytes) throws MalformedException {
+    public static ShardState decode(ByteBuffer bytes) throws MalformedException {
         Input in = new Input(bytes);
         int format = in.u8();
         if (format < FORMAT_WITHOUT_COMMITS || format > FORMAT) {

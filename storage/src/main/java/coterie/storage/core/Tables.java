@@ -18,11 +18,11 @@ import org.jspecify.annotations.Nullable;
  * The engine's access to its {@link SortedTables}: a view for each reader, the stored shard state,
  * and a record of the corruption found.
  */
-final class Tables {
+public final class Tables {
 
     private static final byte[] STATE_KEY = "state".getBytes(StandardCharsets.US_ASCII);
 
-    static final byte[] UNFINISHED_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
+    public static final byte[] UNFINISHED_KEY = "unfinished".getBytes(StandardCharsets.US_ASCII);
 
     private final SortedTables sorted;
     private final System.Logger log;

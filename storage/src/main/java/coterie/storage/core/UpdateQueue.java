@@ -21,7 +21,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /** The FIFO queue of commits for a shard's writer, bounded in count and in bytes. */
-final class UpdateQueue {
+public final class UpdateQueue {
 
     /**
      * The most updates of one transaction: enough to share a sync, few enough to keep its latency
@@ -39,7 +39,7 @@ final class UpdateQueue {
     private static final long OVERHEAD_BYTES = 256;
 
     /** An item in the queue. */
-    sealed interface Work {
+    public sealed interface Work {
 
         /** What it weighs in the queue. */
         long bytes();

@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Only the writer changes them. Readers take an {@link OverlayStack}, which stays valid across
  * later freezes and commits.
  */
-final class WriteBuffers {
+public final class WriteBuffers {
 
     private final boolean unsyncedShows;
     private final StampedLock lock = new StampedLock();
@@ -139,7 +139,7 @@ final class WriteBuffers {
     }
 
     /** Whether anything is synced that LMDB may not hold. From any thread. */
-    boolean isOverTables() {
+    public boolean isOverTables() {
         return synced.layers().stream().anyMatch(layer -> !layer.isEmpty());
     }
 

@@ -275,7 +275,7 @@ public final class Writer {
     }
 
     /** Lets the tables soon take over what is in the log. From any thread. */
-    void wantDrain() {
+    public void wantDrain() {
         drain.hurry();
         host.wakeWriter();
     }

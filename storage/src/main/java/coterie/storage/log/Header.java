@@ -24,9 +24,9 @@ import org.jspecify.annotations.Nullable;
  *     never mistaken for a new one, and a client cannot forge an entry inside a value
  * @param number the entry's number
  */
-record Header(int length, int attempt, long run, long number) {
+public record Header(int length, int attempt, long run, long number) {
 
-    static final int BYTES = 32;
+    public static final int BYTES = 32;
 
     private static final int MAGIC = 0x436F4C67;
     private static final int CHECKSUM_AT = Integer.BYTES;
@@ -44,7 +44,7 @@ record Header(int length, int attempt, long run, long number) {
     }
 
     /** The header of an entry that stands whole at this place, or null. */
-    static @Nullable Header read(ByteBuffer bytes, int at) {
+    public static @Nullable Header read(ByteBuffer bytes, int at) {
         if (bytes.capacity() - at < BYTES || bytes.getInt(at) != MAGIC) {
             return null;
         }

@@ -1,0 +1,159 @@
+package coterie.conventions;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Test;
+
+/** What the pages and the sources point to is there. */
+class LinksTest {
+
+    /** A path of the manual, but not the end of an address on the web. */
+    private static final Pattern DOCS_PATH =
+            Pattern.compile("(?<![\\w./-])docs/[\\w./-]*\\w(#[\\w-]+)?");
+
+    /** Created by {@code bench report}, and not committed. */
+    private static final String REPORT_OUTPUT = "docs/benchmarks";
+
+    private static final Pattern TEST_NAME = Pattern.compile("`([A-Z]\\w*Test)`");
+
+    private static final List<Page> PAGES = Page.all();
+
+    @Test
+    void everyRelativeLinkLeadsToAFileAndToAHeadingInIt() {
+        List<String> broken = new ArrayList<>();
+        for (Page page : PAGES) {
+            for (String link : page.links()) {
+                if (!link.matches("[a-z]+:.*") && !leadsSomewhere(page.path(), link)) {
+                    broken.add(Repository.ROOT.relativize(page.path()) + ": " + link);
+                }
+            }
+        }
+        assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void everyPageThatSourcesNameIsThere() throws IOException {
+        List<Path> files = new ArrayList<>(Repository.sources());
+        files.add(Repository.ROOT.resolve("coterie"));
+        files.add(Repository.ROOT.resolve("pom.xml"));
+        for (String module : Repository.MODULES) {
+            files.add(Repository.ROOT.resolve(module).resolve("pom.xml"));
+        }
+        List<String> broken = new ArrayList<>();
+        for (Path file : files) {
+            Matcher named = DOCS_PATH.matcher(Files.readString(file));
+            while (named.find()) {
+                if (!named.group().equals(REPORT_OUTPUT)
+                        && !leadsSomewhere(Repository.ROOT.resolve("README.md"), named.group())) {
+                    broken.add(Repository.ROOT.relativize(file) + ": " + named.group());
+                }
+            }
+        }
+        assertThat(broken).isEmpty();
+    }
+
+    @Test
+    void everyTestThatPagesNameIsThere() {
+        Set<String> tests =
+                Repository.sources().stream()
+                        .map(source -> source.getFileName().toString().replace(".java", ""))
+                        .collect(Collectors.toSet());
+        List<String> missing = new ArrayList<>();
+        for (Page page : PAGES) {
+            Matcher named = TEST_NAME.matcher(page.text());
+            while (named.find()) {
+                if (!tests.contains(named.group(1))) {
+                    missing.add(Repository.ROOT.relativize(page.path()) + ": " + named.group(1));
+                }
+            }
+        }
+        assertThat(missing).isEmpty();
+    }
+
+    private static boolean leadsSomewhere(Path from, String link) {
+        String[] parts = link.split("#", 2);
+        Path target = parts[0].isEmpty() ? from : from.resolveSibling(parts[0]).normalize();
+        if (parts.length == 1) {
+            return Files.exists(target);
+        }
+        return PAGES.stream()
+                .filter(page -> page.path().equals(target))
+                .anyMatch(page -> page.anchors().contains(parts[1]));
+    }
+
+    /** A page in Markdown. */
+    private record Page(Path path, String text) {
+
+        private static final Pattern CODE =
+                Pattern.compile("(?m)^```(?s:.*?)^```|^ {4}.*$|`[^`\n]+`");
+        private static final Pattern LINK = Pattern.compile("\\]\\(([^)\\s]+)\\)");
+        private static final Pattern REFERENCE = Pattern.compile("(?m)^\\[[^\\]]*\\]: +(\\S+)$");
+        private static final Pattern HEADING = Pattern.compile("(?m)^#{1,6} +(.+?) *$");
+
+        /** Follows links instead of listing directories, which may hold a user's own files. */
+        static List<Page> all() {
+            Map<Path, Page> pages = new TreeMap<>();
+            for (String start : List.of("README.md", "CHANGELOG.md", "samples/README.md")) {
+                collect(Repository.ROOT.resolve(start), pages);
+            }
+            return List.copyOf(pages.values());
+        }
+
+        private static void collect(Path path, Map<Path, Page> pages) {
+            Page page;
+            try {
+                page = new Page(path, Files.readString(path));
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+            pages.put(path, page);
+            for (String link : page.links()) {
+                Path target = path.resolveSibling(link.split("#", 2)[0]).normalize();
+                if (target.toString().endsWith(".md")
+                        && Files.isRegularFile(target)
+                        && !pages.containsKey(target)) {
+                    collect(target, pages);
+                }
+            }
+        }
+
+        /** Where its links lead; what stands in code is no link. */
+        List<String> links() {
+            String prose = CODE.matcher(text).replaceAll("");
+            return Stream.of(LINK, REFERENCE)
+                    .flatMap(pattern -> pattern.matcher(prose).results())
+                    .map(link -> link.group(1))
+                    .toList();
+        }
+
+        /** The names that GitHub gives its headings. */
+        Set<String> anchors() {
+            return HEADING.matcher(text)
+                    .results()
+                    .map(heading -> anchor(heading.group(1)))
+                    .collect(Collectors.toSet());
+        }
+
+        private static String anchor(String heading) {
+            return LINK.matcher(heading)
+                    .replaceAll("")
+                    .toLowerCase(Locale.ROOT)
+                    .replaceAll("[^\\p{L}\\p{N} _-]", "")
+                    .replace(' ', '-');
+        }
+    }
+}

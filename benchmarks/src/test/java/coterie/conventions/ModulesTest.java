@@ -1,0 +1,276 @@
+package coterie.conventions;
+
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAPackage;
+import static com.tngtech.archunit.core.domain.JavaClass.Predicates.resideInAnyPackage;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.classes;
+import static com.tngtech.archunit.lang.syntax.ArchRuleDefinition.noClasses;
+import static com.tngtech.archunit.library.dependencies.SlicesRuleDefinition.slices;
+import static coterie.conventions.Repository.inModule;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.lang.ArchCondition;
+import com.tngtech.archunit.lang.ConditionEvents;
+import com.tngtech.archunit.lang.SimpleConditionEvent;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+/**
+ * Which module and package may know which: dependencies point inwards, and each library has one
+ * home.
+ */
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class ModulesTest {
+    private static final DescribedPredicate<JavaClass> JDK_AND_JSPECIFY =
+            resideInAnyPackage("java..", "javax..", "org.jspecify..");
+    private static final DescribedPredicate<JavaClass> CAFFEINE =
+            resideInAPackage("com.github.benmanes.caffeine..");
+    private static final DescribedPredicate<JavaClass> VERTX =
+            resideInAnyPackage("io.vertx..", "io.netty..");
+
+    private final JavaClasses all = Repository.productClasses();
+
+    private final JavaClasses product =
+            all.that(
+                    DescribedPredicate.not(
+                            inModule("simulator").or(resideInAPackage("..testkit"))));
+
+    @BeforeAll
+    void everyModuleIsThere() {
+        for (String module : Repository.MODULES) {
+            if (all.stream().noneMatch(inModule(module))) {
+                throw new IllegalStateException("no class of " + module + " was found");
+            }
+        }
+    }
+
+    @Test
+    void ringKnowsNothingButTheJdk() {
+        classes()
+                .that(inModule("ring"))
+                .should()
+                .onlyDependOnClassesThat(inModule("ring").or(JDK_AND_JSPECIFY))
+                .check(product);
+    }
+
+    @Test
+    void consensusKnowsTheRingAlone() {
+        classes()
+                .that(inModule("consensus"))
+                .should()
+                .onlyDependOnClassesThat(
+                        inModule("consensus").or(inModule("ring")).or(JDK_AND_JSPECIFY))
+                .check(product);
+    }
+
+    @Test
+    void storageKnowsTheRingAndLmdb() {
+        classes()
+                .that(inModule("storage"))
+                .should()
+                .onlyDependOnClassesThat(
+                        inModule("storage")
+                                .or(inModule("ring"))
+                                .or(JDK_AND_JSPECIFY)
+                                .or(resideInAnyPackage("org.lmdbjava..")))
+                .check(product);
+    }
+
+    @Test
+    void replicationKnowsConsensusStorageAndRingACacheAndItsTransportVertx() {
+        classes()
+                .that(inModule("replication"))
+                .should()
+                .onlyDependOnClassesThat(
+                        inModule("replication")
+                                .or(inModule("consensus"))
+                                .or(inModule("storage"))
+                                .or(inModule("ring"))
+                                .or(JDK_AND_JSPECIFY)
+                                .or(CAFFEINE)
+                                .or(VERTX)
+                                .or(resideInAPackage("org.slf4j..")))
+                .check(product);
+    }
+
+    @Test
+    void theDynamoDbApiKnowsTheCoreAndJacksonAlone() {
+        classes()
+                .that(inModule("dynamodb"))
+                .should()
+                .onlyDependOnClassesThat(
+                        inModule("dynamodb")
+                                .or(inModule("replication"))
+                                .or(inModule("storage"))
+                                .or(inModule("ring"))
+                                .or(JDK_AND_JSPECIFY)
+                                .or(resideInAPackage("com.fasterxml.jackson..")))
+                .check(product);
+    }
+
+    @Test
+    void theClientKnowsJacksonAlone() {
+        classes()
+                .that(inModule("client"))
+                .should()
+                .onlyDependOnClassesThat(
+                        inModule("client")
+                                .or(JDK_AND_JSPECIFY)
+                                .or(resideInAPackage("com.fasterxml.jackson..")))
+                .check(product);
+    }
+
+    @Test
+    void theSimulatorKnowsTheInnerModulesAlone() {
+        classes()
+                .that(inModule("simulator"))
+                .should()
+                .onlyDependOnClassesThat(
+                        inModule("simulator")
+                                .or(inModule("replication"))
+                                .or(inModule("consensus"))
+                                .or(inModule("storage"))
+                                .or(inModule("ring"))
+                                .or(JDK_AND_JSPECIFY))
+                .check(all);
+    }
+
+    @Test
+    void nothingOfTheProductKnowsTheBenchmarksOrTheSimulator() {
+        noClasses()
+                .that(DescribedPredicate.not(inModule("benchmarks")))
+                .should()
+                .dependOnClassesThat(
+                        inModule("benchmarks")
+                                .or(inModule("simulator"))
+                                .or(resideInAPackage("..testkit")))
+                .check(product);
+    }
+
+    @ParameterizedTest
+    @CsvSource({"edge, keys", "edge, admin", "keys, admin", "admin, keys"})
+    void theEdgeKnowsNoRoutesAndTheRoutesDoNotKnowEachOther(String from, String to) {
+        noClasses()
+                .that()
+                .resideInAPackage("coterie.http." + from)
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("coterie.http." + to)
+                .check(product);
+    }
+
+    @Test
+    void onlyTheLmdbEngineKnowsLmdb() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackage("coterie.storage.lmdb..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("org.lmdbjava..")
+                .check(product);
+    }
+
+    @Test
+    void replicationReachesStorageThroughItsPort() {
+        noClasses()
+                .that(inModule("replication"))
+                .should()
+                .dependOnClassesThat()
+                .resideInAnyPackage(
+                        "coterie.storage.lmdb..", "coterie.storage.core..", "coterie.storage.log..")
+                .check(product);
+    }
+
+    @Test
+    void onlyTheLogsCodecKnowsThatPaxosKeepsIt() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(
+                        "coterie.consensus.paxos..", "coterie.replication.membership.paxos..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("coterie.consensus.paxos..")
+                .check(product);
+    }
+
+    @Test
+    void aNodeKnowsTheLogByItsPort() {
+        noClasses()
+                .that()
+                .resideOutsideOfPackages(
+                        "coterie.consensus..", "coterie.replication.membership.paxos..")
+                .should()
+                .dependOnClassesThat()
+                .resideInAPackage("coterie.consensus.member..")
+                .check(product);
+    }
+
+    @Test
+    void onlyTheTransportInsideReplicationKnowsVertxAndLogging() {
+        noClasses()
+                .that(inModule("replication"))
+                .and()
+                .resideOutsideOfPackage("coterie.replication.transport")
+                .should()
+                .dependOnClassesThat(VERTX.or(resideInAPackage("org.slf4j..")))
+                .check(product);
+    }
+
+    @Test
+    void noTwoPackagesNeedEachOther() {
+        slices().matching("coterie.(**)").should().beFreeOfCycles().check(all);
+    }
+
+    @Test
+    void noPackageIsADrawerForOddThings() {
+        noClasses()
+                .should()
+                .resideInAnyPackage("..util..", "..utils..", "..common..", "..misc..", "..helper..")
+                .check(all);
+    }
+
+    @Test
+    void messagesAreSealedInterfacesOfRecords() {
+        classes()
+                .that()
+                .resideInAPackage("coterie.replication.transport.message..")
+                .should(beSealedOrARecordOfASealedInterface())
+                .check(product);
+    }
+
+    /**
+     * An interface that someone implements is sealed; who implements one of its package's is a
+     * record or an enum.
+     */
+    private static ArchCondition<JavaClass> beSealedOrARecordOfASealedInterface() {
+        return new ArchCondition<>("be a sealed interface, or a record where they implement one") {
+            @Override
+            public void check(JavaClass item, ConditionEvents events) {
+                boolean implementedInterface =
+                        item.isInterface() && !item.getAllSubclasses().isEmpty();
+                boolean message =
+                        item.getAllRawInterfaces().stream()
+                                .anyMatch(parent ->
+                                        parent.getPackageName().equals(item.getPackageName()));
+                boolean allowed =
+                        item.isInterface()
+                                ? !implementedInterface || item.reflect().isSealed()
+                                : !message
+                                        || item.isRecord()
+                                        || item.isEnum()
+                                        || item.isAnonymousClass();
+                events.add(
+                        new SimpleConditionEvent(
+                                item,
+                                allowed,
+                                item.getName()
+                                        + (allowed ? " is" : " is not")
+                                        + " sealed or a record"));
+            }
+        };
+    }
+}

@@ -1,0 +1,96 @@
+package coterie.conventions;
+
+import com.tngtech.archunit.base.DescribedPredicate;
+import com.tngtech.archunit.core.domain.JavaClass;
+import com.tngtech.archunit.core.domain.JavaClasses;
+import com.tngtech.archunit.core.importer.ClassFileImporter;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.Stream;
+
+/** Where the modules lie: their sources, and their classes as the build has just made them. */
+final class Repository {
+    static final Path ROOT =
+            Path.of(Objects.requireNonNull(System.getProperty("coterie.root"), "coterie.root"));
+
+    /** From the inside out. */
+    static final List<String> MODULES =
+            List.of(
+                    "ring",
+                    "consensus",
+                    "storage",
+                    "replication",
+                    "simulator",
+                    "dynamodb",
+                    "client",
+                    "http-api",
+                    "server",
+                    "cli",
+                    "benchmarks");
+
+    private Repository() {}
+
+    /** Every Java source of every module, tests included, in the order of their paths. */
+    static List<Path> sources() {
+        List<Path> sources = new ArrayList<>();
+        for (String module : Stream.concat(MODULES.stream(), Stream.of("packaging")).toList()) {
+            try (Stream<Path> files = Files.walk(ROOT.resolve(module).resolve("src"))) {
+                files.filter(file -> file.toString().endsWith(".java"))
+                        .sorted()
+                        .forEach(sources::add);
+            } catch (IOException e) {
+                throw new UncheckedIOException(e);
+            }
+        }
+        return sources;
+    }
+
+    /** The classes of every module, without their tests. */
+    static JavaClasses productClasses() {
+        return new ClassFileImporter()
+                .importPaths(MODULES.stream().map(module -> directory(module, "classes")).toList());
+    }
+
+    /**
+     * The classes that no clock or chance of their own may touch, with those of the fixtures and
+     * the simulator.
+     */
+    static JavaClasses innerClasses() {
+        return new ClassFileImporter()
+                .importPaths(
+                        directory("ring", "classes"),
+                        directory("ring", "test-classes").resolve("coterie/ring/property"),
+                        directory("consensus", "classes"),
+                        directory("storage", "classes"),
+                        directory("replication", "classes"),
+                        directory("simulator", "classes"),
+                        directory("simulator", "test-classes"));
+    }
+
+    /** Whether the build made a class from the sources of this module. */
+    static DescribedPredicate<JavaClass> inModule(String module) {
+        String directory = ROOT.resolve(module).resolve("target").toUri().toString();
+        return DescribedPredicate.describe(
+                "in module " + module,
+                javaClass ->
+                        javaClass
+                                .getBaseComponentType()
+                                .getSource()
+                                .map(source -> source.getUri().toString().startsWith(directory))
+                                .orElse(false));
+    }
+
+    private static Path directory(String module, String kind) {
+        Path directory = ROOT.resolve(module).resolve("target").resolve(kind);
+        if (!Files.isDirectory(directory)) {
+            throw new IllegalStateException(
+                    directory + " is missing: build with -am, or the whole project");
+        }
+        return directory;
+    }
+}

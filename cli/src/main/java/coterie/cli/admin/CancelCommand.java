@@ -1,0 +1,21 @@
+package coterie.cli.admin;
+
+import java.util.Map;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "cancel",
+        description = {
+            "Cancels the ring change in progress.",
+            "The last step of a change cannot be cancelled. A node that was joining is removed, and"
+                    + " its id cannot be reused."
+        },
+        footer = "coterie cancel --wait",
+        mixinStandardHelpOptions = true)
+public final class CancelCommand extends ChangeCommand {
+
+    @Override
+    ChangeCall changeCall() {
+        return new ChangeCall("POST", "/v1/cluster/cancel", false, Map.of());
+    }
+}

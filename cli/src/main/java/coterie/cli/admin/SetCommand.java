@@ -1,0 +1,60 @@
+package coterie.cli.admin;
+
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "set",
+        description = "Changes the weight of members, their zone, or both.",
+        footer = "coterie set n2 --weight 2 --dry-run",
+        mixinStandardHelpOptions = true)
+public final class SetCommand extends ChangeCommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Parameters(
+            arity = "1..*",
+            paramLabel = "ID",
+            description = "the members, which change together")
+    private List<String> ids = List.of();
+
+    @Option(
+            names = "--weight",
+            paramLabel = "W",
+            description =
+                    "its share of the partitions relative to other members, 0 to 1000; 0 makes it a"
+                            + " standby without partitions")
+    private @Nullable Integer weight;
+
+    @Option(
+            names = "--zone",
+            paramLabel = "Z",
+            description = "its rack or site; replicas are spread across zones")
+    private @Nullable String zone;
+
+    @Override
+    ChangeCall changeCall() {
+        if (weight == null && zone == null) {
+            throw new ParameterException(
+                    command.commandLine(), "nothing to change: give --weight, --zone, or both");
+        }
+        Map<String, Object> body = new LinkedHashMap<>();
+        if (weight != null) {
+            body.put("weight", weight);
+        }
+        if (zone != null) {
+            body.put("zone", zone);
+        }
+        return new ChangeCall("PATCH", ChangeCall.path(String.join(",", ids)), false, body);
+    }
+}

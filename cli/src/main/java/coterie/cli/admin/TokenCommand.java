@@ -1,0 +1,183 @@
+package coterie.cli.admin;
+
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.DocumentCommand;
+import coterie.cli.options.KeyParameters;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.output.TextTable;
+import coterie.http.document.TokensDocument;
+import coterie.http.document.TokensDocument.Holder;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "token",
+        description = "Manages access tokens and roles.",
+        footer = "coterie token list",
+        mixinStandardHelpOptions = true,
+        subcommands = {
+            TokenCommand.Create.class,
+            TokenCommand.ListAll.class,
+            TokenCommand.Rotate.class,
+            TokenCommand.Revoke.class
+        })
+public final class TokenCommand {
+
+    private static String path(String name) {
+        return "/v1/tokens/" + KeyParameters.encoded(name);
+    }
+
+    private static void revoke(ApiClient api, String path) {
+        api.request("DELETE", path, Map.of(), null).successful();
+    }
+
+    @Command(
+            name = "create",
+            description = {
+                "Creates an access token and prints it once.",
+                "After the first token exists, every request needs a role. The name 'anonymous'"
+                        + " gives roles to requests without a token."
+            },
+            footer = "coterie token create shop --role write:carts-* --role read:prices",
+            mixinStandardHelpOptions = true)
+    static final class Create implements Subcommand {
+
+        @Mixin private final ClientOptions client = new ClientOptions();
+
+        @Parameters(paramLabel = "NAME", description = "the name of the token's holder")
+        private String name = "";
+
+        @Option(
+                names = "--role",
+                required = true,
+                paramLabel = "ROLE[:PATTERN]",
+                description =
+                        "read, write or admin, for the buckets that match the pattern (default: all"
+                                + " buckets)")
+        private List<String> roles = new ArrayList<>();
+
+        @Option(
+                names = "--certificate",
+                description =
+                        "create no token: give the roles to a client certificate whose CN is NAME")
+        private boolean certificate;
+
+        @Override
+        public Integer call() throws IOException {
+            byte[] body =
+                    new JsonMapper()
+                            .writeValueAsBytes(Map.of("roles", roles, "certificate", certificate));
+            Holder made =
+                    client.client().request("PUT", path(name), Map.of(), body).as(Holder.class);
+            if (made.token() != null) {
+                System.out.println(made.token());
+            }
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "list",
+            description = {
+                "Lists the names and their roles.",
+                "The kind token+1 means that one previous token is still valid."
+            },
+            footer = "coterie token list",
+            mixinStandardHelpOptions = true)
+    static final class ListAll extends DocumentCommand<TokensDocument> {
+
+        ListAll() {
+            super("/v1/tokens", TokensDocument.class);
+        }
+
+        @Override
+        public void print(TokensDocument document, StandardOutput console) {
+            new TextTable<>(document.tokens())
+                    .column("NAME", Holder::name)
+                    .column(
+                            "KIND",
+                            one -> one.kind() + (one.previous() == 0 ? "" : "+" + one.previous()))
+                    .column("ROLES", one -> String.join(" ", one.roles()))
+                    .lines()
+                    .forEach(console::line);
+        }
+    }
+
+    @Command(
+            name = "rotate",
+            description = {
+                "Replaces a name's access token, and prints the new one once.",
+                "The name keeps its roles. Its previous tokens are revoked after the new one is printed."
+            },
+            footer = "coterie token rotate shop --keep-previous",
+            mixinStandardHelpOptions = true)
+    static final class Rotate implements Subcommand {
+
+        @Mixin private final ClientOptions client = new ClientOptions();
+
+        @Parameters(paramLabel = "NAME", description = "the name as 'token list' prints it")
+        private String name = "";
+
+        @Option(
+                names = "--keep-previous",
+                description = "keep the previous tokens valid until 'token revoke NAME --previous'")
+        private boolean keepsPrevious;
+
+        @Override
+        public Integer call() {
+            ApiClient api = client.client();
+            ApiClient.ApiResponse rotated =
+                    api.request("POST", path(name) + "/rotate", Map.of(), null);
+            System.out.println(rotated.as(Holder.class).token());
+            // If the new token could not be written, the previous one must stay.
+            StandardOutput.check();
+            if (!keepsPrevious) {
+                try {
+                    revoke(api, path(name) + "/previous");
+                } catch (ProblemException | UnreachableException e) {
+                    System.err.println(
+                            "coterie: the previous tokens may still be valid; run 'token revoke "
+                                    + name
+                                    + " --previous'");
+                    throw e;
+                }
+            }
+            return 0;
+        }
+    }
+
+    @Command(
+            name = "revoke",
+            description = {"Revokes a name's token and roles on all nodes."},
+            footer = "coterie token revoke shop",
+            mixinStandardHelpOptions = true)
+    static final class Revoke implements Subcommand {
+
+        @Mixin private final ClientOptions client = new ClientOptions();
+
+        @Parameters(paramLabel = "NAME", description = "the name as 'token list' prints it")
+        private String name = "";
+
+        @Option(
+                names = "--previous",
+                description = "revoke only the tokens from before the latest rotation")
+        private boolean previous;
+
+        @Override
+        public Integer call() {
+            revoke(client.client(), path(name) + (previous ? "/previous" : ""));
+            return 0;
+        }
+    }
+}

@@ -1,0 +1,426 @@
+package coterie.cli.api;
+
+import com.fasterxml.jackson.core.JsonFactory;
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.client.Coterie;
+import coterie.client.CoterieException;
+import coterie.client.Request;
+import coterie.client.Response;
+import coterie.http.document.ClusterDocument;
+import coterie.http.edge.PercentEncoding;
+import coterie.replication.membership.metadata.Grant;
+import coterie.ring.Key;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.UUID;
+import java.util.WeakHashMap;
+import java.util.concurrent.CompletionException;
+import java.util.function.Supplier;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The commands' wrapper around the Java client. Each call blocks until its response arrives.
+ * Thread-safe.
+ */
+public final class ApiClient {
+
+    public static final String OBJECT_DOCUMENT = "application/vnd.coterie.object+json";
+
+    public static final String TIMEOUT_HEADER = "Coterie-Timeout-Ms";
+
+    /** Beyond the longest time that a request may ask for. */
+    public static final Duration LONGEST_TIMEOUT = Duration.ofSeconds(70);
+
+    /** For a request without {@link #TIMEOUT_HEADER}, which a node gives up after 5 s. */
+    private static final Duration DEFAULT_TIMEOUT = Duration.ofSeconds(10);
+
+    /** Added to {@link #TIMEOUT_HEADER}, so that a healthy node can report its own timeout. */
+    private static final Duration GRACE = Duration.ofSeconds(2);
+
+    /** What proxies remove when they normalize a path: empty segments, {@code .} and {@code ..}. */
+    private static final Pattern FRAGILE_KEY = Pattern.compile("^/|//|(^|/)\\.\\.?(/|\\z)");
+
+    private static final Set<Coterie> OPEN =
+            Collections.synchronizedSet(Collections.newSetFromMap(new WeakHashMap<>()));
+
+    private final Coterie client;
+    private volatile boolean keepsPaths;
+
+    /**
+     * @param url of any node, as {@code http://HOST:PORT}
+     */
+    public ApiClient(String url) {
+        this(builder(url).timeout(LONGEST_TIMEOUT).build());
+    }
+
+    public ApiClient(Coterie client) {
+        // The JDK's client logs; whoever sets the logging up first should not be one of many
+        // threads.
+        LoggerFactory.getILoggerFactory();
+        this.client = client;
+        OPEN.add(client);
+    }
+
+    /** An exiting JVM waits 300 ms for the selector thread of an open HTTP client. */
+    public static void closeAll() {
+        OPEN.forEach(Coterie::close);
+    }
+
+    /** A command tries each node once, and leaves the rest to whoever runs it. */
+    public static Coterie.Builder builder(String... urls) {
+        return Coterie.builder(urls)
+                .timeout(DEFAULT_TIMEOUT)
+                .attempts(urls.length)
+                .probeBeforeWrites();
+    }
+
+    /** The same with a header on each request. */
+    public ApiClient with(String header, String value) {
+        return new ApiClient(client.with(header, value));
+    }
+
+    /** The same with another timeout for requests that have no {@link #TIMEOUT_HEADER}. */
+    public ApiClient withTimeout(Duration timeout) {
+        return new ApiClient(client.withTimeout(timeout));
+    }
+
+    /** The same for a member, by its {@code HOST:PORT}. */
+    public ApiClient at(String address) {
+        if (address.isEmpty()) {
+            throw new ProblemException("unreachable: a member has not announced its HTTP address");
+        }
+        return new ApiClient(client.at(address));
+    }
+
+    /**
+     * The address of each member that is not given up, by its id; empty where it has never said
+     * one.
+     */
+    public SortedMap<String, String> members() {
+        SortedMap<String, String> members = new TreeMap<>();
+        for (ClusterDocument.Member member : status().members()) {
+            if (!member.state().equals("removed")) {
+                members.put(member.id(), Objects.requireNonNullElse(member.http(), ""));
+            }
+        }
+        return members;
+    }
+
+    /** The cluster's id. */
+    public String cluster() {
+        return status().cluster();
+    }
+
+    public ClusterDocument status() {
+        return get("/v1/cluster").as(ClusterDocument.class);
+    }
+
+    public JsonNode document(String target) {
+        return ResponseJson.parse(get(target).successful().body());
+    }
+
+    /**
+     * An HTTP response.
+     *
+     * @param context the {@code Coterie-Context} header, or null
+     * @param tag the {@code ETag} header, or null
+     * @param contentType the type of the body, or null
+     * @param expires the {@code Coterie-Expires} header, or null
+     */
+    @SuppressWarnings("ArrayRecordComponent")
+    public // compared by nobody
+    record ApiResponse(
+            int status,
+            @Nullable String context,
+            @Nullable String tag,
+            @Nullable String contentType,
+            @Nullable String expires,
+            byte[] body) {
+
+        /**
+         * This answer, unless it is a problem.
+         *
+         * @throws ProblemException where it is one
+         */
+        public ApiResponse successful() {
+            // Nodes never redirect, so a request that a proxy redirects has not reached one.
+            if (status > 300 && status != 304) {
+                throw ProblemException.of(this);
+            }
+            return this;
+        }
+
+        /** Whether it is a problem document with this code. */
+        public boolean isProblem(String code) {
+            return status >= 400 && ProblemException.of(this).hasCode(code);
+        }
+
+        /** The document of a successful response. */
+        public <T> T as(Class<T> type) {
+            return AdminDocuments.read(successful().body(), type);
+        }
+
+        /** Whether a node, and not a proxy, says that this very key has no value. */
+        public boolean isAbsenceOf(Key key) {
+            if (status != 404) {
+                return false;
+            }
+            Map<String, String> problem = topLevelFields();
+            if (problem.containsKey("key")) {
+                return key.bucket().equals(problem.get("bucket"))
+                        && PercentEncoding.encode(key.bytes()).equals(problem.get("key"));
+            }
+            // Nodes up to 0.3.0 name the key only in the detail.
+            return problem.getOrDefault("detail", "").contains("'" + key + "'");
+        }
+
+        /** Empty if the body is not JSON. Building a mapper would slow down a single get or put. */
+        private Map<String, String> topLevelFields() {
+            Map<String, String> fields = new HashMap<>();
+            try (JsonParser parser = new JsonFactory().createParser(body)) {
+                parser.nextToken();
+                while (parser.nextFieldName() != null) {
+                    parser.nextToken();
+                    fields.put(parser.currentName(), parser.getText());
+                    parser.skipChildren();
+                }
+                return fields;
+            } catch (IOException _) {
+                return Map.of();
+            }
+        }
+
+        /** The same, but that there is nothing counts as an answer, too. */
+        public ApiResponse successfulOrAbsent() {
+            return status == 404 ? this : successful();
+        }
+    }
+
+    /**
+     * Sends a request.
+     *
+     * @throws UnreachableException where no answer comes
+     */
+    public ApiResponse request(
+            String method, String target, Map<String, String> headers, byte @Nullable [] body) {
+        return begin(method, target, headers, body).get();
+    }
+
+    /**
+     * Sends a request, and waits until the answer begins. The rest of it stays with the node until
+     * it is asked for, so that many may be in progress which the memory would not hold together.
+     *
+     * @throws UnreachableException where no answer comes; the same where the rest of it does not
+     */
+    public Supplier<ApiResponse> begin(
+            String method, String target, Map<String, String> headers, byte @Nullable [] body) {
+        Response response =
+                open(new Request(method, target, headers, body == null ? new byte[0] : body), 1);
+        return () -> answer(response);
+    }
+
+    /** Sends a request that lists keys and then changes them, each step with its own timeout. */
+    public ApiResponse slowRequest(String method, String target, Map<String, String> headers) {
+        return answer(
+                withTimeout(LONGEST_TIMEOUT)
+                        .open(new Request(method, target, headers, new byte[0]), 3));
+    }
+
+    /** Sends a read that may wait at the node for up to 50 s, before and after which it reads. */
+    public ApiResponse waitingGet(String target, Map<String, String> headers) {
+        return answer(
+                open(new Request("GET", target, headers, new byte[0]), 2, Duration.ofSeconds(50)));
+    }
+
+    /** The body of a long answer. */
+    public InputStream download(String target) {
+        return withTimeout(LONGEST_TIMEOUT).stream("GET", target, Map.of(), new byte[0]);
+    }
+
+    /** The body of a {@code 200} response, as it arrives. */
+    public InputStream stream(
+            String method, String target, Map<String, String> headers, byte[] body) {
+        Response response = open(new Request(method, target, headers, body), 1);
+        if (response.status() != 200) {
+            throw ProblemException.of(answer(response));
+        }
+        return response.stream();
+    }
+
+    /**
+     * @param steps how many times the node may take the timeout
+     */
+    private Response open(Request request, int steps) {
+        return open(request, steps, Duration.ZERO);
+    }
+
+    private Response open(Request request, int steps, Duration wait) {
+        request.headers().forEach(ApiClient::requireSendable);
+        String millis = request.headers().getOrDefault(TIMEOUT_HEADER, "");
+        // The node rejects any other value, and names the limits.
+        Coterie timed =
+                millis.matches("[0-9]{1,5}")
+                        ? client.withTimeout(
+                                GRACE.plus(wait).plusMillis(steps * Long.parseLong(millis)))
+                        : wait.isZero() ? client : client.withTimeout(LONGEST_TIMEOUT);
+        try {
+            return timed.open(request).join();
+        } catch (CompletionException e) {
+            throw e.getCause() instanceof CoterieException silence
+                    ? new UnreachableException(silence)
+                    : e;
+        } catch (IllegalArgumentException e) {
+            throw new ProblemException("bad-request: " + e.getMessage());
+        }
+    }
+
+    private static void requireSendable(String header, String value) {
+        if (value.chars().anyMatch(c -> c > 0xFF || c == 0x7F || (c < ' ' && c != '\t'))) {
+            throw new ProblemException(
+                    "bad-request: the value of "
+                            + header
+                            + " has a control character or a character outside Latin-1");
+        }
+    }
+
+    private static ApiResponse answer(Response response) {
+        try {
+            return new ApiResponse(
+                    response.status(),
+                    response.header("Coterie-Context"),
+                    response.header("ETag"),
+                    response.header("Content-Type"),
+                    response.header("Coterie-Expires"),
+                    response.body());
+        } catch (CoterieException e) {
+            throw new UnreachableException(e);
+        }
+    }
+
+    /**
+     * Fails if a proxy would turn the key into another one. That is tested once, with an absent
+     * key, which the node names in its response.
+     */
+    public void requireIntactPath(String bucket, byte[] key) {
+        if (keepsPaths
+                || !FRAGILE_KEY.matcher(new String(key, StandardCharsets.ISO_8859_1)).find()
+                || !Key.isBucket(bucket)
+                || key.length > Key.MAX_KEY_BYTES) {
+            return;
+        }
+        Key probe =
+                Key.of(
+                        bucket,
+                        ("/" + UUID.randomUUID() + "//a/./b/../c")
+                                .getBytes(StandardCharsets.UTF_8));
+        ApiResponse answer =
+                request(
+                        "GET",
+                        KeySpacePath.ORDINARY.path(bucket, probe.bytes()),
+                        Map.of("Coterie-R", "one"),
+                        null);
+        if (!answer.isAbsenceOf(probe)) {
+            answer.successfulOrAbsent();
+            throw changedPath(Key.of(bucket, key));
+        }
+        keepsPaths = true;
+    }
+
+    public static ProblemException changedPath(Key key) {
+        return new ProblemException(
+                "path-changed: a proxy does not pass on the path of '"
+                        + key
+                        + "' unchanged; use the URL of a node, or turn off the proxy's path normalization");
+    }
+
+    /**
+     * Check this first, because the first request for strong keys activates them in the cluster.
+     */
+    public boolean hasStrongKeys() {
+        return document("/v1/node").at("/strong/inUse").asBoolean();
+    }
+
+    /**
+     * Fails unless the caller has the role on all buckets, so that a command does not stop halfway.
+     */
+    public void requireRole(Grant.Role role, Collection<String> buckets) {
+        ApiResponse response = get("/v1/caller").successfulOrAbsent();
+        if (response.status() == 404) {
+            return; // An old node. It still checks each request.
+        }
+        JsonNode caller = ResponseJson.parse(response.body());
+        List<Grant> grants = new ArrayList<>();
+        caller.path("roles").forEach(text -> grants.add(Grant.parse(text.asText())));
+        for (String bucket : buckets) {
+            if (grants.stream().noneMatch(grant -> grant.allows(role, bucket))) {
+                throw new ProblemException(
+                        "forbidden: this command requires the role %s:%s, but '%s' has %s; nothing was changed"
+                                .formatted(role, bucket, caller.path("name").asText(), grants));
+            }
+        }
+    }
+
+    /** The bucket's r, raised if necessary so that reads overlap the writes at its w. */
+    public String overlappingR(String bucket, Map<String, String> headers) {
+        JsonNode properties = properties(bucket, headers);
+        int n = properties.path("n").asInt();
+        int w = replicas(properties.path("w"), n);
+        if (replicas(properties.path("r"), n) + w > n) {
+            return properties.path("r").asText();
+        }
+        // Unlike numbers, these are also valid with fewer than n members.
+        return 2 * w >= n ? "quorum" : "all";
+    }
+
+    private static int replicas(JsonNode count, int n) {
+        return switch (count.asText()) {
+            case "all" -> n;
+            case "quorum" -> n / 2 + 1;
+            default -> count.asInt(1);
+        };
+    }
+
+    /** The number of hints that the reachable members hold, or 0 if the node does not report it. */
+    public long pendingHints() {
+        ApiResponse safety = get("/v1/cluster/safety");
+        long hints = 0;
+        if (safety.status() == 200) {
+            for (JsonNode node : ResponseJson.parse(safety.body()).path("nodes")) {
+                for (JsonNode target : node.path("hints")) {
+                    hints += target.path("hints").asLong();
+                }
+            }
+        }
+        return hints;
+    }
+
+    /** A bucket's properties. */
+    public JsonNode properties(String bucket) {
+        return properties(bucket, Map.of());
+    }
+
+    private JsonNode properties(String bucket, Map<String, String> headers) {
+        String name = PercentEncoding.encodeForTarget(bucket.getBytes(StandardCharsets.UTF_8));
+        return ResponseJson.parse(
+                request("GET", "/v1/buckets/" + name, headers, null).successful().body());
+    }
+
+    public ApiResponse get(String target) {
+        return request("GET", target, Map.of(), null);
+    }
+}

@@ -1,0 +1,55 @@
+package coterie.cli.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.JsonNodeFactory;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Calls the DynamoDB API with a command's access token, in place of a signature. Thread-safe. */
+public record DynamoClient(ApiClient api) {
+
+    /**
+     * @throws ProblemException if the response is an error
+     */
+    public JsonNode call(String operation, Object json) {
+        Map<String, String> headers =
+                Map.of(
+                        "X-Amz-Target",
+                        "DynamoDB_20120810." + operation,
+                        "Content-Type",
+                        "application/x-amz-json-1.0");
+        ApiClient.ApiResponse response =
+                api.request("POST", "/", headers, json.toString().getBytes(UTF_8));
+        return ResponseJson.parse(response.successful().body());
+    }
+
+    public static ObjectNode object() {
+        return JsonNodeFactory.instance.objectNode();
+    }
+
+    /** Explains an empty bucket. False also if the node cannot list tables. */
+    public boolean isKnownTable(String name) {
+        try {
+            return api.hasStrongKeys() && tableNames().contains(name);
+        } catch (ProblemException | UnreachableException _) {
+            return false;
+        }
+    }
+
+    public List<String> tableNames() {
+        List<String> names = new ArrayList<>();
+        ObjectNode request = object();
+        while (true) {
+            JsonNode page = call("ListTables", request);
+            page.path("TableNames").forEach(name -> names.add(name.asText()));
+            if (!page.hasNonNull("LastEvaluatedTableName")) {
+                return names;
+            }
+            request.set("ExclusiveStartTableName", page.get("LastEvaluatedTableName"));
+        }
+    }
+}

@@ -1,0 +1,71 @@
+package coterie.cli.api;
+
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.locks.LockSupport;
+import java.util.stream.IntStream;
+
+/**
+ * Connects to a particular member. Behind a tunnel or a load balancer, the address that it
+ * announces leads nowhere, or to another node. Thread-safe.
+ *
+ * @param given one client for each URL of the command
+ */
+public record MemberClients(ApiClient any, List<ApiClient> given) {
+
+    /** A URL that reaches the same member so often in a row is not balanced across members. */
+    private static final int IDENTITY_CHECKS = 12;
+
+    private static final int MAX_CLUSTER_CHECKS = 10;
+    private static final Duration PAUSE = Duration.ofMillis(200);
+
+    /**
+     * @param address the address that the member announces, or empty
+     * @throws ProblemException if neither that address nor a given URL leads to the member
+     */
+    public ApiClient connect(String id, String address) {
+        String obstacle = address + " leads to another node";
+        try {
+            ApiClient announced = any.at(address);
+            if (!isSameCluster(announced, any)) {
+                obstacle = address + " belongs to another cluster";
+            } else if (idOf(announced).equals(id)) {
+                return announced;
+            }
+        } catch (ProblemException | UnreachableException e) {
+            obstacle = String.valueOf(e.getMessage());
+        }
+        for (ApiClient node : given) {
+            if (alwaysReaches(node, id)) {
+                return node;
+            }
+        }
+        throw new ProblemException(
+                "unreachable: %s (%s); if it is running, add a URL that leads only to %s to --url"
+                        .formatted(id, obstacle, id));
+    }
+
+    private boolean alwaysReaches(ApiClient node, String id) {
+        try {
+            return IntStream.range(0, IDENTITY_CHECKS).allMatch(_ -> idOf(node).equals(id))
+                    && isSameCluster(node, any);
+        } catch (ProblemException | UnreachableException _) {
+            return false;
+        }
+    }
+
+    private static String idOf(ApiClient node) {
+        return node.document("/v1/node").path("id").asText();
+    }
+
+    /** The members of a new cluster learn its id one after the other, so ids may differ briefly. */
+    private static boolean isSameCluster(ApiClient one, ApiClient other) {
+        for (int check = 1; !one.cluster().equals(other.cluster()); check++) {
+            if (check == MAX_CLUSTER_CHECKS) {
+                return false;
+            }
+            LockSupport.parkNanos(PAUSE.toNanos());
+        }
+        return true;
+    }
+}

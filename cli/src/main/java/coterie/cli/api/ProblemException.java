@@ -1,0 +1,112 @@
+package coterie.cli.api;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import coterie.client.internal.ProblemCodes;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Thrown when the cluster returns a problem document, or a command fails for a reason of its own.
+ * The message is {@code CODE: detail}.
+ */
+public final class ProblemException extends RuntimeException {
+
+    private static final long serialVersionUID = 1L;
+
+    private static final int OVERLOADED = 429;
+    private static final int BAD_GATEWAY = 502;
+
+    private final int status;
+    private final transient JsonNode document;
+
+    /** What the command itself has found wrong with what it was given. */
+    public ProblemException(String message) {
+        this(message, 400);
+    }
+
+    private ProblemException(String message, int status) {
+        this(message, status, MissingNode.getInstance());
+    }
+
+    private ProblemException(String message, int status, JsonNode document) {
+        super(message);
+        this.status = status;
+        this.document = document;
+    }
+
+    /** The same, with the line of a file that it is about. */
+    public ProblemException in(long line) {
+        return with(" (line " + line + ")");
+    }
+
+    /** The same, with something more to say. */
+    public ProblemException with(String more) {
+        return new ProblemException(getMessage() + more, status, document);
+    }
+
+    /** Whether it is what was asked that is wrong, and other requests may fare better. */
+    public boolean isRejection() {
+        return status < 500 && status != OVERLOADED;
+    }
+
+    /** Whether a node returned this problem code. */
+    public boolean hasCode(String code) {
+        return ProblemCodes.of(document).filter(code::equals).isPresent();
+    }
+
+    /** Whether the DynamoDB API is unavailable until the cluster's upgrade is final. */
+    public boolean isUpgradePending() {
+        // A 0.3.0 node says so only in its message.
+        return document.path("upgradePending").asBoolean()
+                || document.path("message").asText().contains("once the upgrade is final");
+    }
+
+    public boolean isAccessDenied() {
+        return status == 401 || status == 403;
+    }
+
+    public boolean isClientError() {
+        return status < 500;
+    }
+
+    /** Whether the node, or a proxy before it, does not have the route. */
+    public boolean isMissingRoute() {
+        return status == 404 || status == 405;
+    }
+
+    /** A successful response that no node can have sent. */
+    public static ProblemException badResponse(String what, @Nullable Exception cause) {
+        ProblemException problem =
+                new ProblemException(
+                        "bad-answer: " + what + "; check that the URL leads to a Coterie node",
+                        BAD_GATEWAY);
+        problem.initCause(cause);
+        return problem;
+    }
+
+    public static ProblemException of(ApiClient.ApiResponse answer) {
+        int status = answer.status();
+        if (status > 300 && status < 400) {
+            return new ProblemException(
+                    "http-" + status + ": a proxy redirected the request; use its final URL",
+                    BAD_GATEWAY);
+        }
+        JsonNode document = ResponseJson.parseOrMissing(answer.body());
+        Optional<String> code = ProblemCodes.of(document);
+        if (code.isPresent()) {
+            return new ProblemException(
+                    code.get() + ": " + document.path("detail").asText(), status, document);
+        }
+        if (document.has("__type")) {
+            String name = document.path("__type").asText().replaceFirst(".*#", "");
+            return new ProblemException(
+                    name + ": " + document.path("message").asText(),
+                    name.equals("ThrottlingException") ? OVERLOADED : status,
+                    document);
+        }
+
+        return new ProblemException(
+                "http-" + status + ": the response is not a Coterie problem document", status);
+    }
+}

@@ -1,0 +1,30 @@
+package coterie.cli.api;
+
+import coterie.client.CoterieException;
+import coterie.client.internal.FailureText;
+
+/** Thrown when no response is received from the node. */
+public final class UnreachableException extends RuntimeException {
+
+    private static final long serialVersionUID = 1L;
+
+    public UnreachableException(String message, Throwable cause) {
+        super(message, cause);
+    }
+
+    UnreachableException(CoterieException cause) {
+        this(
+                cause.detail()
+                        + advice(cause.detail())
+                        + (cause.mayHaveApplied() ? "; the request may still take effect" : ""),
+                cause);
+    }
+
+    /** The client library does not know the commands' options. */
+    private static String advice(String detail) {
+        if (detail.contains(FailureText.UNTRUSTED_CA)) {
+            return "; give the CA's certificate with --ca or COTERIE_CA";
+        }
+        return detail.contains(FailureText.CLIENT_CERTIFICATE) ? " (--cert and --cert-key)" : "";
+    }
+}

@@ -1,0 +1,137 @@
+package coterie.cli.data;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.records.Batches;
+import coterie.cli.records.JsonRecordReader;
+import coterie.cli.records.LookaheadReader;
+import coterie.cli.records.RecordReader;
+import coterie.config.FileProblem;
+import coterie.http.keys.BatchRoute;
+import java.io.BufferedReader;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Set;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "batch",
+        description = {
+            "Runs many reads, writes and deletes of ordinary keys.",
+            "FILE has up to 1000 requests in JSON: one per line, in an array, or as {\"requests\":[...]}."
+                    + " The command prints one result per line, and exits"
+                    + " with 1 if a request failed. A missing key is not a failure."
+        },
+        footer = "coterie batch requests.jsonl",
+        mixinStandardHelpOptions = true)
+public final class BatchCommand implements Subcommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Mixin private final ClientOptions.Quorums quorums = new ClientOptions.Quorums();
+
+    @Parameters(
+            index = "0",
+            paramLabel = "FILE",
+            description = "the requests; - reads them from standard input")
+    private String file = "";
+
+    @Override
+    public Integer call() {
+        ApiClient api = client.client().withTimeout(ApiClient.LONGEST_TIMEOUT);
+        long results = 0;
+        long failed = 0;
+        try (StandardOutput out = new StandardOutput();
+                BufferedReader lines =
+                        new BufferedReader(
+                                new InputStreamReader(
+                                        Batches.post(api, quorums.headers(), body()),
+                                        StandardCharsets.UTF_8))) {
+            for (String line = lines.readLine(); line != null; line = lines.readLine()) {
+                int status = Batches.parse(line.getBytes(StandardCharsets.UTF_8)).status();
+                failed += status >= 400 && status != 404 ? 1 : 0;
+                out.line(line);
+                results++;
+            }
+        } catch (IOException e) {
+            throw (ProblemException)
+                    new ProblemException(
+                                    "unreachable: the response ended after "
+                                            + results
+                                            + " results; the outcomes of the other requests are unknown")
+                            .initCause(e);
+        }
+        if (failed > 0) {
+            throw new ProblemException(
+                    "failed: " + failed + " of " + results + " requests; see their results");
+        }
+        return 0;
+    }
+
+    /** Each request stays on its line, so that the node's errors name lines of the file. */
+    private static byte[] asLines(byte[] json) throws IOException {
+        LookaheadReader text = new LookaheadReader(new ByteArrayInputStream(json));
+        RecordReader requests =
+                new JsonRecordReader(
+                        text,
+                        new JsonRecordReader.Envelope(
+                                "requests",
+                                "an object with 'op', 'bucket' and 'key'",
+                                BatchCommand::rejectOtherFields));
+        ByteArrayOutputStream lines = new ByteArrayOutputStream(json.length);
+        long line = 1;
+        for (RecordReader.Found found = requests.next(); found != null; found = requests.next()) {
+            for (; line < found.line(); line++) {
+                lines.write('\n');
+            }
+            lines.writeBytes(found.json());
+            line = text.place().line();
+        }
+        return lines.toByteArray();
+    }
+
+    private static void rejectOtherFields(Set<String> fields) {
+        if (!fields.isEmpty()) {
+            throw new ProblemException(
+                    "bad-request: the document has '"
+                            + fields.iterator().next()
+                            + "', but may have only 'requests'");
+        }
+    }
+
+    private byte[] body() {
+        try (InputStream in = file.equals("-") ? System.in : Files.newInputStream(Path.of(file))) {
+            byte[] body = new LookaheadReader(in).ahead().readNBytes(BatchRoute.MAX_BYTES + 1);
+            if (body.length > BatchRoute.MAX_BYTES) {
+                throw new ProblemException(
+                        "value-too-large: "
+                                + file
+                                + " has more than "
+                                + BatchRoute.MAX_BYTES
+                                + " bytes");
+            }
+            return asLines(body);
+        } catch (IOException e) {
+            throw new ParameterException(
+                    command.commandLine(), "cannot read " + file + ": " + FileProblem.reason(e), e);
+        }
+    }
+}

@@ -1,0 +1,122 @@
+package coterie.cli.data;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.KeyPages;
+import coterie.cli.options.KeyParameters;
+import coterie.cli.options.StrongOptions;
+import coterie.cli.output.StandardOutput;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+@Command(
+        name = "changes",
+        description = {
+            "Prints the change feed of a bucket.",
+            "Each line is a JSON event, or a cursor that covers the events before it. The bucket needs the"
+                    + " property 'changes'."
+        },
+        footer = "coterie changes carts --since now --follow",
+        mixinStandardHelpOptions = true)
+public final class ChangesCommand implements Subcommand {
+    private static final Duration RETRY_PAUSE = Duration.ofSeconds(1);
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+    @Mixin private final StrongOptions strong = new StrongOptions();
+
+    @Parameters(paramLabel = "BUCKET", description = "the bucket")
+    private String bucket = "";
+
+    @Option(
+            names = "--since",
+            paramLabel = "CURSOR",
+            description = "a cursor, start for all keys, or now (default: start)")
+    private String since = "start";
+
+    @Option(
+            names = "--follow",
+            description = "wait for further changes instead of exiting when caught up")
+    private boolean follows;
+
+    @Option(names = "--prefix", paramLabel = "P", description = "only keys with this prefix")
+    private String prefix = "";
+
+    @Option(
+            names = "--part",
+            paramLabel = "I/K",
+            description = "only this share of the partitions, such as 2/8")
+    private String part = "1/1";
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        ApiClient api = new ApiClient(client.builder().attempts(10).build());
+        String target =
+                "/v1/changes/"
+                        + KeyParameters.encoded(bucket)
+                        + "?strong="
+                        + (strong.space() == KeySpacePath.STRONG)
+                        + "&prefix="
+                        + KeyParameters.encoded(prefix)
+                        + "&part="
+                        + KeyParameters.encoded(part)
+                        + "&wait=";
+        String cursor = since;
+        String wait = "0s";
+        // The first request is not retried for long, so that a wrong URL is reported.
+        for (boolean persists = false; true; persists = follows) {
+            byte[] body = page(api, target, wait, cursor, persists);
+            JsonNode page = ResponseJson.parse(body);
+            cursor = page.path("cursor").asText();
+            boolean isCaughtUp = page.path("caughtUp").asBoolean();
+            boolean isLast = isCaughtUp && !follows;
+            try (StandardOutput console = new StandardOutput()) {
+                KeyPages.printEntries(body, console);
+                console.line("{\"cursor\":\"" + cursor + "\",\"caughtUp\":" + isCaughtUp + "}");
+            }
+            if (isLast) {
+                return 0;
+            }
+            wait = isCaughtUp ? "30s" : page.path("events").isEmpty() ? "1s" : "0s";
+        }
+    }
+
+    /**
+     * @param persists whether transient failures are retried until the command is stopped
+     */
+    private static byte[] page(
+            ApiClient api, String target, String wait, String cursor, boolean persists)
+            throws InterruptedException {
+        Map<String, String> headers = Map.of("Last-Event-ID", cursor);
+        for (boolean hasFailed = false; true; hasFailed = true) {
+            try {
+                byte[] body =
+                        api.waitingGet(target + (hasFailed ? "0s" : wait), headers)
+                                .successful()
+                                .body();
+                if (hasFailed) {
+                    System.err.println("the feed continues");
+                }
+                return body;
+            } catch (UnreachableException | ProblemException e) {
+                if (!persists || (e instanceof ProblemException problem && problem.isRejection())) {
+                    throw e;
+                }
+                if (!hasFailed) {
+                    System.err.println("the feed is unavailable, retrying: " + e.getMessage());
+                }
+                Thread.sleep(RETRY_PAUSE);
+            }
+        }
+    }
+}

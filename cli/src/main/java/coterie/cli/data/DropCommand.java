@@ -1,0 +1,201 @@
+package coterie.cli.data;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.MissingNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.DynamoClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.KeyParameters;
+import coterie.client.internal.DeleteCursor;
+import coterie.replication.membership.metadata.Grant;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "drop",
+        description = {
+            "Deletes a bucket with all its keys and its properties.",
+            "Keys that are written meanwhile may survive. An interrupted drop can be repeated."
+        },
+        footer = "coterie drop sessions --prefix test- --yes",
+        mixinStandardHelpOptions = true)
+public final class DropCommand implements Subcommand {
+
+    private static final String R = "Coterie-R";
+
+    /** A page fails after so many attempts in a row that deleted nothing. */
+    private static final int MAX_ATTEMPTS = 3;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Mixin private final ClientOptions.Quorums quorums = new ClientOptions.Quorums();
+
+    @Option(
+            names = "--prefix",
+            paramLabel = "P",
+            description =
+                    "delete only the keys that start with this prefix, and keep the properties")
+    private @Nullable String prefix;
+
+    @Option(names = "--yes", description = "do not ask for confirmation")
+    private boolean isConfirmed;
+
+    @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
+    private String bucket = "";
+
+    /** Excludes the keys that the current cursor has counted. */
+    private long deleted;
+
+    private boolean mayLowerR;
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        if (prefix != null && prefix.isEmpty()) {
+            // It is more likely an unset shell variable than a wish to delete everything.
+            throw new ParameterException(
+                    command.commandLine(), "--prefix is empty; omit it to delete the whole bucket");
+        }
+        ApiClient api = client.client();
+        api.requireRole(prefix == null ? Grant.Role.ADMIN : Grant.Role.WRITE, List.of(bucket));
+        confirm();
+        long hints = api.pendingHints();
+        Map<String, String> headers = quorums.headers();
+        // A single primary may hold a key, after a sloppy write or one with a low W.
+        mayLowerR = headers.putIfAbsent(R, "all") == null;
+        long ordinary = deleteKeys(api, KeySpacePath.ORDINARY, headers);
+        mayLowerR = false;
+        long strong =
+                api.hasStrongKeys() ? deleteKeys(api, KeySpacePath.STRONG, quorums.timeout()) : 0;
+        System.out.println("deleted keys: " + ordinary + " ordinary, " + strong + " strong");
+        if (hints > 0) {
+            System.err.println(
+                    "coterie: warning: pending hints, whose writes survive unless a primary had them: "
+                            + hints);
+        }
+        if (prefix == null) {
+            deleteProperties(api);
+        }
+        if (deleted == 0 && new DynamoClient(api).isKnownTable(bucket)) {
+            throw new ProblemException(
+                    "not-dropped: '"
+                            + bucket
+                            + "' is a DynamoDB table; use DeleteTable of that API");
+        }
+        return 0;
+    }
+
+    private void confirm() throws IOException {
+        if (isConfirmed) {
+            return;
+        }
+        System.err.print(
+                (prefix == null
+                                ? "Delete all keys and the properties of '" + bucket + "'?"
+                                : "Delete all keys of '"
+                                        + bucket
+                                        + "' that start with '"
+                                        + prefix
+                                        + "'?")
+                        + " This cannot be undone. [y/N] ");
+        String reply =
+                new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))
+                        .readLine();
+        if (!Objects.requireNonNullElse(reply, "").strip().matches("(?i)y|yes")) {
+            throw new ProblemException(
+                    (reply == null ? "\n" : "")
+                            + "cancelled: nothing was deleted; --yes skips the question");
+        }
+    }
+
+    private long deleteKeys(ApiClient api, KeySpacePath space, Map<String, String> headers)
+            throws InterruptedException {
+        long before = deleted;
+        DeleteCursor cursor =
+                new DeleteCursor(space.path(bucket), prefix, KeyParameters::encoded, MAX_ATTEMPTS);
+        while (cursor.advance(deletePage(api, cursor, headers))) {
+            System.err.println("deleted " + (deleted + cursor.deleted()) + " so far");
+        }
+        deleted += cursor.deleted();
+        return deleted - before;
+    }
+
+    /** Sends the cursor's request until it succeeds, and returns the response document. */
+    private JsonNode deletePage(ApiClient api, DeleteCursor cursor, Map<String, String> headers)
+            throws InterruptedException {
+        String target = cursor.target();
+        while (true) {
+            ApiClient.ApiResponse response = api.slowRequest("DELETE", target, headers);
+            if (mayLowerR && response.isProblem("quorum-not-met")) {
+                mayLowerR = false;
+                headers.remove(R);
+                deleted += problem(response).path("deleted").asLong();
+                System.err.println(
+                        "coterie: warning: a replica is unavailable, so keys that fewer than the"
+                                + " bucket's w primaries stored may survive");
+                response = api.slowRequest("DELETE", target, headers);
+            }
+            if (response.status() == 405) {
+                throw ProblemException.of(response)
+                        .with("; drop needs a node of version 0.3.0 or later");
+            }
+            boolean isTransient = response.status() == 429 || response.status() == 503;
+            if (!isTransient) {
+                JsonNode page = ResponseJson.parse(response.successful().body());
+                if (!page.has("deleted")) {
+                    throw ProblemException.badResponse(
+                            "the response has no number of deleted keys", null);
+                }
+                return page;
+            }
+            if (!cursor.recordFailure(problem(response))) {
+                throw ProblemException.of(response)
+                        .with(
+                                "\nDeleted keys: "
+                                        + (deleted + cursor.deleted())
+                                        + ". Run the command again to continue."
+                                        + (target.startsWith(KeySpacePath.ORDINARY.path(bucket))
+                                                        && response.isProblem("quorum-not-met")
+                                                ? " A lower --r or --w may succeed, but can miss keys."
+                                                : ""));
+            }
+            Thread.sleep(DeleteCursor.RETRY_PAUSE);
+        }
+    }
+
+    /** The problem document, or a missing node for a proxy's error page. */
+    private static JsonNode problem(ApiClient.ApiResponse failure) {
+        return "application/problem+json".equals(failure.contentType())
+                ? ResponseJson.parse(failure.body())
+                : MissingNode.getInstance();
+    }
+
+    private void deleteProperties(ApiClient api) {
+        String target = "/v1/buckets/" + KeyParameters.encoded(bucket) + "?forget=earlier-n";
+        try {
+            api.request("DELETE", target, quorums.timeout(), null).successful();
+        } catch (ProblemException e) {
+            throw e.with("\nThe keys are deleted, but any properties of the bucket remain.");
+        }
+    }
+}

@@ -1,0 +1,162 @@
+package coterie.cli.data;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.DynamoClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.KeyPages;
+import coterie.cli.options.KeyParameters;
+import coterie.cli.options.StrongOptions;
+import coterie.cli.output.StandardOutput;
+import coterie.http.edge.PercentEncoding;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "keys",
+        description = {
+            "Prints the keys of a bucket, one per line.",
+            "Percent signs, line breaks and bytes that are not UTF-8 are printed as %%XX. 'get',"
+                    + " 'put' and 'delete' accept that form."
+        },
+        footer = "coterie keys cities --prefix z",
+        mixinStandardHelpOptions = true)
+public final class KeysCommand implements Subcommand {
+
+    private static final Pattern LINE_ENDS = Pattern.compile("\\R");
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Mixin private final ClientOptions.Replies replies = new ClientOptions.Replies();
+
+    @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
+
+    @Mixin private final StrongOptions strong = new StrongOptions();
+
+    @Mixin private final KeyPages pages = new KeyPages();
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Option(
+            names = "--values",
+            description = "print each key with its value, as JSON; --prefix must name a collection")
+    private boolean withValues;
+
+    @Option(names = "--reverse", description = "with --values: print the highest key first")
+    private boolean reverse;
+
+    private @Nullable String lastKey;
+
+    @Override
+    public Integer call() throws IOException {
+        if (reverse && !withValues) {
+            throw new ParameterException(command.commandLine(), "--reverse requires --values");
+        }
+        ApiClient api = client.client();
+        Map<String, String> headers = new HashMap<>(timeout.headers());
+        ClientOptions.Consistency.put(
+                headers,
+                "Coterie-R",
+                withValues
+                        ? replies.r()
+                        : replies.orOverlapping(api, strong.space(), pages.bucket(), timeout));
+        if (withValues) {
+            printRange(api, headers);
+            return 0;
+        }
+        try {
+            printKeys(api, headers);
+        } catch (ProblemException e) {
+            if (!e.hasCode("quorum-not-met")
+                    || replies.r() != null
+                    || !headers.containsKey("Coterie-R")) {
+                throw e;
+            }
+            System.err.println("coterie: warning: keys may be missing: " + e.getMessage());
+            printKeys(api, timeout.headers());
+        }
+        if (lastKey == null) {
+            explainEmptyList(api);
+        }
+        return 0;
+    }
+
+    private void printKeys(ApiClient api, Map<String, String> headers) {
+        try (StandardOutput console = new StandardOutput()) {
+            pages.forEach(
+                    api,
+                    strong.space(),
+                    headers,
+                    lastKey,
+                    keys -> {
+                        for (String key : keys) {
+                            console.line(onOneLine(key));
+                            lastKey = key;
+                        }
+                    });
+        }
+    }
+
+    private void explainEmptyList(ApiClient api) {
+        boolean isStrong = strong.space() == KeySpacePath.STRONG;
+        if (hasKeys(api, isStrong ? KeySpacePath.ORDINARY : KeySpacePath.STRONG)) {
+            System.err.println(
+                    "coterie: warning: there are only "
+                            + (isStrong ? "ordinary keys; omit" : "strong keys; add")
+                            + " --strong");
+        } else if (new DynamoClient(api).isKnownTable(pages.bucket())) {
+            System.err.println(
+                    "coterie: warning: '"
+                            + pages.bucket()
+                            + "' is a DynamoDB table; use Scan of that API");
+        }
+    }
+
+    private boolean hasKeys(ApiClient api, KeySpacePath space) {
+        try {
+            return (space == KeySpacePath.ORDINARY || api.hasStrongKeys())
+                    && !api.document(pages.target(space)).path("keys").isEmpty();
+        } catch (ProblemException | UnreachableException _) {
+            return false; // The requested listing is complete.
+        }
+    }
+
+    private void printRange(ApiClient api, Map<String, String> headers) throws IOException {
+        String first = pages.target(strong.space()) + "&values=true&reverse=" + reverse;
+        try (StandardOutput console = new StandardOutput()) {
+            for (String target = first; target != null; ) {
+                byte[] page = api.request("GET", target, headers, null).successful().body();
+                String next = KeyPages.printEntries(page, console);
+                target =
+                        next == null
+                                ? null
+                                : first
+                                        + (reverse ? "&before=" : "&after=")
+                                        + KeyParameters.encoded(next);
+            }
+        }
+    }
+
+    private static String onOneLine(String key) {
+        return LINE_ENDS
+                .matcher(key)
+                .replaceAll(end ->
+                        PercentEncoding.encodeForTarget(
+                                end.group().getBytes(StandardCharsets.UTF_8)));
+    }
+}

@@ -1,0 +1,107 @@
+package coterie.cli.data;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.ExpiryOptions;
+import coterie.cli.options.KeyParameters;
+import coterie.cli.options.StrongOptions;
+import coterie.config.FileProblem;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "put",
+        description = "Stores a value under a key.",
+        footer = "coterie put cities zurich '{\"people\":443000}' --json",
+        mixinStandardHelpOptions = true)
+public final class PutCommand implements Subcommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
+
+    @Mixin
+    private final ClientOptions.Acknowledgements acknowledgements =
+            new ClientOptions.Acknowledgements();
+
+    @Option(
+            names = "--content-type",
+            paramLabel = "TYPE",
+            description =
+                    "the content type (default: text/plain; charset=utf-8 for VALUE,"
+                            + " application/octet-stream for - and @FILE)")
+    private @Nullable String contentType;
+
+    @Option(names = "--json", description = "the same as --content-type application/json")
+    private boolean json;
+
+    @Mixin private final ExpiryOptions expiry = new ExpiryOptions();
+
+    @Mixin private final StrongOptions strong = new StrongOptions();
+
+    @Mixin private final StrongOptions.Condition condition = new StrongOptions.Condition();
+
+    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+
+    @Mixin private final KeyParameters place = new KeyParameters();
+
+    @Parameters(
+            index = "2",
+            paramLabel = "VALUE",
+            description = "the value; - reads it from standard input, @FILE from a file")
+    private String value = "";
+
+    @Override
+    public Integer call() {
+        boolean literal = !value.equals("-") && !value.startsWith("@");
+        Map<String, String> headers = consistency.headers(acknowledgements);
+        String type = contentType;
+        if (type == null) {
+            type =
+                    json
+                            ? "application/json"
+                            : literal ? "text/plain; charset=utf-8" : "application/octet-stream";
+        }
+        headers.put("Content-Type", type);
+        KeySpacePath space = strong.space();
+        condition.addTo(headers, space);
+        fence.addTo(headers);
+        expiry.addTo(headers);
+        ApiClient api = client.client();
+        expiry.check(api.request("PUT", place.path(api, space), headers, bytes()).successful());
+        return 0;
+    }
+
+    private byte[] bytes() {
+        try {
+            if (value.equals("-") || value.equals("@-")) {
+                return System.in.readAllBytes();
+            }
+            return value.startsWith("@")
+                    ? Files.readAllBytes(Path.of(value.substring(1)))
+                    : value.getBytes(StandardCharsets.UTF_8);
+        } catch (IOException e) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "cannot read " + value + ": " + FileProblem.reason(e),
+                    e);
+        }
+    }
+}

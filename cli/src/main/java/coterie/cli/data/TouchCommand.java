@@ -1,0 +1,54 @@
+package coterie.cli.data;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.ExpiryOptions;
+import coterie.cli.options.KeyParameters;
+import coterie.cli.options.StrongOptions;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "touch",
+        description = "Changes the expiry of a key's value.",
+        footer = "coterie touch sessions ann --ttl 30m",
+        mixinStandardHelpOptions = true)
+public final class TouchCommand implements Subcommand {
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+    @Mixin private final ClientOptions.Consistency consistency = new ClientOptions.Consistency();
+
+    @Mixin
+    private final ClientOptions.Acknowledgements acknowledgements =
+            new ClientOptions.Acknowledgements();
+
+    @Mixin private final ExpiryOptions expiry = new ExpiryOptions();
+    @Mixin private final StrongOptions strong = new StrongOptions();
+    @Mixin private final StrongOptions.Condition condition = new StrongOptions.Condition();
+    @Mixin private final StrongOptions.Fence fence = new StrongOptions.Fence();
+    @Mixin private final KeyParameters place = new KeyParameters();
+
+    @Override
+    public Integer call() {
+        if (!expiry.areGiven()) {
+            throw new ParameterException(command.commandLine(), "touch needs --ttl or --expires");
+        }
+        Map<String, String> headers = consistency.headers(acknowledgements);
+        KeySpacePath space = strong.space();
+        condition.addTo(headers, space);
+        fence.addTo(headers);
+        expiry.addTo(headers);
+        ApiClient api = client.client();
+        api.request("PATCH", place.path(api, space), headers, null).successful();
+        return 0;
+    }
+}

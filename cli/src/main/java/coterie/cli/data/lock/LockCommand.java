@@ -1,0 +1,143 @@
+package coterie.cli.data.lock;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.text.Quantities;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "lock",
+        description = {
+            "Runs a command while holding a lock.",
+            "The command receives the fencing token in COTERIE_FENCE, and its exit status becomes"
+                    + " the exit status of 'lock'. If the lock is lost, the command gets SIGTERM, and"
+                    + " then SIGKILL before another client can acquire the lock. The lock is"
+                    + " held until all processes of the command have ended."
+        },
+        footer = "coterie lock backup --ttl 30s --wait 5m -- ./backup.sh --all",
+        mixinStandardHelpOptions = true)
+public final class LockCommand implements Subcommand {
+
+    private static volatile boolean ownsProcess;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = "--ttl",
+            paramLabel = "TIME",
+            description = "how long the lock is held without a renewal: 1s to 1h (default: 10s)")
+    private String ttl = "10s";
+
+    @Option(
+            names = "--wait",
+            paramLabel = "TIME",
+            description = "how long to wait if the lock is held (default: do not wait)")
+    private String timeout = "0s";
+
+    @Option(
+            names = "--owner",
+            paramLabel = "TEXT",
+            description =
+                    "the holder's name, which other clients see (default: user, host and process)")
+    private @Nullable String owner;
+
+    @Parameters(
+            index = "0",
+            paramLabel = "NAME",
+            description =
+                    "the name of the lock: 1 to 64 of A-Z, a-z, 0-9, '.', '_', '-', ':' and '/'")
+    private String name = "";
+
+    @Parameters(
+            index = "1..*",
+            arity = "1..*",
+            paramLabel = "COMMAND",
+            description = "the command to run and its arguments; write -- before it")
+    private List<String> guarded = List.of();
+
+    /**
+     * Lets the command handle this process's signals and adopt orphans, which it must not do inside
+     * another program.
+     */
+    public static void ownProcess() {
+        ownsProcess = true;
+    }
+
+    @Override
+    public Integer call() throws IOException, InterruptedException {
+        time("--ttl", ttl);
+        Duration wait = time("--wait", timeout);
+        ApiClient api = client.client();
+        // Both are prepared first, so that they use up none of the lock's time.
+        try (Watchdog watchdog = Watchdog.start();
+                ProcessTree processes = new ProcessTree(ownsProcess)) {
+            HeldLock lock = HeldLock.take(api, name, owner == null ? process() : owner, ttl, wait);
+            return run(new GuardedCommand(processes, watchdog, lock), lock.token());
+        }
+    }
+
+    private int run(GuardedCommand guard, long token) throws InterruptedException {
+        ProcessBuilder builder = new ProcessBuilder(guarded).inheritIO();
+        builder.environment().put("COTERIE_FENCE", name + "=" + token);
+        restoreLocale(builder.environment());
+        try {
+            return guard.run(builder);
+        } catch (IOException e) {
+            // The JDK puts the system's reason in parentheses, after an error number.
+            String reason =
+                    String.valueOf(e.getMessage()).replaceFirst("(?s).*\\((.*)\\)\\s*$", "$1");
+            throw wrong("cannot run '" + guarded.getFirst() + "': " + reason, e);
+        }
+    }
+
+    /** The launcher sets LC_ALL for Java's sake, and the command is to have its caller's. */
+    private static void restoreLocale(Map<String, String> environment) {
+        String callers = environment.remove("CALLERS_LC_ALL");
+        if (callers != null) {
+            environment.compute("LC_ALL", (_, _) -> callers.isEmpty() ? null : callers);
+        }
+    }
+
+    private Duration time(String option, String text) {
+        try {
+            return Quantities.time(text);
+        } catch (IllegalArgumentException e) {
+            throw wrong(option + " '" + text + "' " + e.getMessage(), e);
+        }
+    }
+
+    private ParameterException wrong(String message, Exception cause) {
+        return new ParameterException(command.commandLine(), message, cause);
+    }
+
+    private static String process() {
+        String host;
+        try {
+            host = "@" + Files.readString(Path.of("/etc/hostname")).strip();
+        } catch (IOException e) {
+            host = ""; // not every system has the file
+        }
+        return System.getProperty("user.name")
+                + host
+                + ", process "
+                + ProcessHandle.current().pid();
+    }
+}

@@ -1,0 +1,108 @@
+package coterie.cli.data.lock;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import java.io.IOException;
+import java.lang.ProcessBuilder.Redirect;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.UUID;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * A shell that kills a command's processes when this process can no longer renew their lock: after
+ * SIGKILL, a crash or SIGSTOP.
+ */
+final class Watchdog implements AutoCloseable {
+
+    /**
+     * Each line of input has the seconds until the next one is due, and the process ids or a mark.
+     * A shell without {@code read -t} notices only the end of the input.
+     */
+    private static final String SCRIPT =
+            """
+            trap '' HUP INT QUIT ABRT USR1 USR2 ALRM TERM TSTP
+            end() {
+                kill -STOP "$1" || return
+                for child in $(cat /proc/"$1"/task/*/children); do end "$child"; done
+                kill -KILL "$1"
+            }
+            timed= limit= pids=
+            if echo | read -t 9.5 line; then timed=yes; fi
+            echo
+            while read $limit seconds more; do
+                pids=$more limit=${timed:+-t $seconds}
+            done
+            case $pids in *=*)
+                marked() { grep -lzxF "$1" /proc/[0-9]*/environ | cut -d/ -f3; }
+                for pid in $(marked "$pids"); do end "$pid"; done
+                sleep 0.1 # a process has the mark only after its exec
+                pids=$(marked "$pids")
+            esac
+            for pid in $pids; do end "$pid"; done
+            """;
+
+    private final Process shell;
+
+    private Watchdog(Process shell) {
+        this.shell = shell;
+    }
+
+    /** Returns once the shell ignores signals. */
+    static Watchdog start() throws IOException {
+        List<String> command = new ArrayList<>();
+        // In its own session, it outlives SIGKILL and SIGSTOP to this process group.
+        installed("/usr/bin/setsid", "/bin/setsid").limit(1).forEach(command::add);
+        command.add(installed("/bin/bash").findFirst().orElse("/bin/sh"));
+        command.addAll(List.of("-c", SCRIPT));
+        ProcessBuilder builder = new ProcessBuilder(command).redirectError(Redirect.DISCARD);
+        builder.environment().keySet().retainAll(List.of("PATH"));
+        Process shell = builder.start();
+        var _ = shell.getInputStream().read();
+        return new Watchdog(shell);
+    }
+
+    private static Stream<String> installed(String... programs) {
+        return Stream.of(programs).filter(program -> Files.isExecutable(Path.of(program)));
+    }
+
+    /**
+     * Covers the time from a command's start to the first {@link #arm}, when its process id is not
+     * yet known: the shell finds it by a mark in its environment.
+     */
+    void expect(ProcessBuilder command, Duration time) {
+        String mark = UUID.randomUUID().toString();
+        command.environment().put("COTERIE_WATCHDOG", mark);
+        send(time, " COTERIE_WATCHDOG=" + mark);
+    }
+
+    /** Has these processes and their descendants killed unless this is called again in time. */
+    void arm(Collection<ProcessHandle> processes, Duration time) {
+        send(time, processes.stream().map(one -> " " + one.pid()).collect(Collectors.joining()));
+    }
+
+    private void send(Duration time, String pids) {
+        String line = Math.max(1, time.toMillis()) / 1_000.0 + pids + "\n";
+        try {
+            shell.getOutputStream().write(line.getBytes(US_ASCII));
+            shell.getOutputStream().flush();
+        } catch (IOException _) {
+            // Somebody has killed it. This process still guards the command.
+        }
+    }
+
+    /** Ends the shell, which then kills what it was last armed with. */
+    @Override
+    public void close() {
+        try {
+            shell.getOutputStream().close();
+        } catch (IOException _) {
+            // It has ended already.
+        }
+    }
+}

@@ -1,0 +1,98 @@
+package coterie.cli.monitor;
+
+import coterie.cli.output.PlanText;
+import coterie.http.document.ClusterDocument;
+import coterie.http.document.HintsDocument;
+import coterie.http.document.NodeDocument;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+
+/** Estimates when repair will have finished, from the members' reports at two moments. */
+final class RepairForecast {
+
+    private RepairForecast() {}
+
+    /** What a member lacks: the hints that wait for it, or the keys that it has yet to copy. */
+    record Backlog(String member, String unit, long amount) {}
+
+    /** The backlogs of the members that have reported, because only those can be repaired. */
+    static List<Backlog> backlogs(ClusterDocument cluster, Map<String, NodeDocument> reports) {
+        List<Backlog> backlogs = new ArrayList<>();
+        reports.forEach((id, node) -> {
+            long hints =
+                    reports.values().stream()
+                            .flatMap(holder -> holder.hints().stream())
+                            .filter(held -> held.target().equals(id))
+                            .mapToLong(HintsDocument.Target::hints)
+                            .sum();
+            backlogs.add(new Backlog(id, "hints", hints));
+            if (node.unverified().stream().anyMatch(one -> one.target().equals(id))
+                    && cluster.change() == null) {
+                backlogs.add(
+                        new Backlog(
+                                id,
+                                "keys",
+                                expectedKeys(cluster, reports, id) - node.storage().keys()));
+            }
+        });
+        backlogs.removeIf(backlog -> backlog.amount() <= 0);
+        return backlogs;
+    }
+
+    /** Extrapolates from the fullest member, since keys spread evenly over partitions. */
+    private static long expectedKeys(
+            ClusterDocument cluster, Map<String, NodeDocument> reports, String id) {
+        double share = share(cluster, id);
+        return (long)
+                reports.entrySet().stream()
+                        .filter(other -> share(cluster, other.getKey()) > 0)
+                        .mapToDouble(other ->
+                                other.getValue().storage().keys()
+                                        * share
+                                        / share(cluster, other.getKey()))
+                        .max()
+                        .orElse(0);
+    }
+
+    /** The share of all keys that a member stores with three replicas. */
+    private static double share(ClusterDocument cluster, String id) {
+        ClusterDocument.Member member = cluster.member(id);
+        if (member == null) {
+            return 0;
+        }
+        return cluster.members().size() <= 3
+                ? 1
+                : Math.min(1, 3.0 * member.partitions() / cluster.partitions());
+    }
+
+    /** A line for each backlog that has shrunk. */
+    static List<String> lines(List<Backlog> earlier, List<Backlog> later, Duration between) {
+        List<String> lines = new ArrayList<>();
+        for (Backlog now : later) {
+            for (Backlog before : earlier) {
+                long done = before.amount() - now.amount();
+                if (before.member().equals(now.member())
+                        && before.unit().equals(now.unit())
+                        && done > 0) {
+                    long seconds =
+                            (long)
+                                    Math.ceil(
+                                            (double) now.amount()
+                                                    / done
+                                                    * between.toMillis()
+                                                    / 1_000);
+                    lines.add(
+                            "%s is catching up: %s %s to go, about %s left"
+                                    .formatted(
+                                            now.member(),
+                                            now.amount(),
+                                            now.unit(),
+                                            PlanText.seconds(seconds)));
+                }
+            }
+        }
+        return lines;
+    }
+}

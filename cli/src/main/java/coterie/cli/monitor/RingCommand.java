@@ -1,0 +1,34 @@
+package coterie.cli.monitor;
+
+import coterie.cli.options.DocumentCommand;
+import coterie.cli.output.ProgressText;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.output.TextTable;
+import coterie.http.document.RingDocument;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "ring",
+        description = "Prints the replicas of each partition.",
+        footer = "coterie ring",
+        mixinStandardHelpOptions = true)
+public final class RingCommand extends DocumentCommand<RingDocument> {
+
+    public RingCommand() {
+        super("/v1/cluster/ring", RingDocument.class);
+    }
+
+    @Override
+    public void print(RingDocument ring, StandardOutput console) {
+        console.line("epoch " + ring.epoch() + ", n " + ring.n());
+        if (ring.change() != null) {
+            console.line("under way: " + ProgressText.of(ring.change()));
+        }
+        new TextTable<>(ring.partitions())
+                .column("PARTITION", RingDocument.Partition::id)
+                .column("PREFERENCE LIST", one -> String.join(" ", one.preferenceList()))
+                .column("WRITES ALSO", one -> String.join(" ", one.writesAlso()))
+                .lines()
+                .forEach(console::line);
+    }
+}

@@ -1,0 +1,199 @@
+package coterie.cli.monitor;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.MemberClients;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.options.DocumentCommand;
+import coterie.cli.output.PlanText;
+import coterie.cli.output.ProgressText;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.output.TextTable;
+import coterie.http.document.ClusterDocument;
+import coterie.http.document.ClusterDocument.Member;
+import coterie.http.document.ClusterDocument.Transfer;
+import coterie.http.document.NodeDocument;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.locks.LockSupport;
+import picocli.CommandLine.Command;
+
+@Command(
+        name = "status",
+        description = {
+            "Prints the health and the members of the cluster.",
+            "It also prints the ring change in progress, pending hints, the state of repair, and"
+                    + " disk usage."
+        },
+        footer = "coterie status --url http://127.0.0.1:8102",
+        mixinStandardHelpOptions = true)
+public final class StatusCommand extends DocumentCommand<ClusterDocument> {
+
+    /** With fewer, one partition more or less changes a member's load by over 12 %. */
+    private static final int MIN_PARTITIONS_PER_MEMBER = 8;
+
+    private static final Duration FORECAST_INTERVAL = Duration.ofSeconds(1);
+
+    public StatusCommand() {
+        super("/v1/cluster", ClusterDocument.class);
+    }
+
+    @Override
+    public void print(ClusterDocument cluster, StandardOutput console) {
+        health().forEach(console::line);
+        console.line(
+                "cluster %s, epoch %s, %s partitions"
+                        .formatted(cluster.cluster(), cluster.epoch(), cluster.partitions()));
+        new TextTable<>(cluster.members())
+                .column("ID", Member::id)
+                .column("STATE", Member::state)
+                .column("REACHABLE", member -> member.reachable() ? "yes" : "no")
+                .column("VOTER", member -> voter(cluster, member))
+                .column("PARTITIONS", Member::partitions)
+                .column("WEIGHT", Member::weight)
+                .column("ZONE", Member::zone)
+                .column("HTTP", Member::http)
+                .column("PEER", Member::peer)
+                .lines()
+                .forEach(console::line);
+        warnOfFewPartitions(cluster);
+        change(cluster).forEach(console::line);
+        console.line("");
+        Map<String, ApiClient> nodes = connect(cluster);
+        Map<String, NodeDocument> reports = reports(nodes);
+        long reportedNanos = System.nanoTime();
+        backlog(cluster, reports).lines().forEach(console::line);
+        forecast(cluster, nodes, reports, reportedNanos).forEach(console::line);
+        console.line("");
+        new TextTable<>(List.copyOf(reports.values()))
+                .column("STORAGE", NodeDocument::id)
+                .column("LIVE", node -> PlanText.bytes(node.storage().bytes()))
+                .column("RECLAIMABLE", node -> PlanText.bytes(node.storage().reclaimableBytes()))
+                .lines()
+                .forEach(console::line);
+    }
+
+    private static void warnOfFewPartitions(ClusterDocument cluster) {
+        long owners =
+                cluster.members().stream()
+                        .filter(member -> !member.state().equals("removed"))
+                        .count();
+        if (owners > 1 && cluster.partitions() < MIN_PARTITIONS_PER_MEMBER * owners) {
+            System.err.println(
+                    ("warning: %s partitions are too few for %s members to share the load evenly;"
+                                    + " %s are needed. To get more, use export-all and import-all to"
+                                    + " move to a new cluster.")
+                            .formatted(
+                                    cluster.partitions(),
+                                    owners,
+                                    MIN_PARTITIONS_PER_MEMBER * owners));
+        }
+    }
+
+    /** Asks a second time only if there is something to repair. */
+    private List<String> forecast(
+            ClusterDocument cluster,
+            Map<String, ApiClient> nodes,
+            Map<String, NodeDocument> reports,
+            long reportedNanos) {
+        List<RepairForecast.Backlog> earlier = RepairForecast.backlogs(cluster, reports);
+        if (earlier.isEmpty()) {
+            return List.of();
+        }
+        LockSupport.parkNanos(FORECAST_INTERVAL.toNanos());
+        List<RepairForecast.Backlog> later = RepairForecast.backlogs(cluster, reports(nodes));
+        return RepairForecast.lines(
+                earlier, later, Duration.ofNanos(System.nanoTime() - reportedNanos));
+    }
+
+    /** The verdict, then its causes with what to do about each. */
+    private List<String> health() {
+        // Not read as Safety, whose enum would reject a verdict that only a newer node knows.
+        JsonNode safety;
+        try {
+            safety = client().document("/v1/cluster/safety");
+        } catch (UnreachableException | ProblemException e) {
+            return List.of("health: unknown", "  " + e.getMessage());
+        }
+        List<String> lines = new ArrayList<>(List.of("health: " + safety.path("verdict").asText()));
+        safety.path("reasons").forEach(reason -> lines.add("  " + reason.path("text").asText()));
+        return lines;
+    }
+
+    private static String voter(ClusterDocument cluster, Member member) {
+        if (member.id().equals(cluster.leader())) {
+            return "leads";
+        }
+        return member.voter() ? "yes" : "no";
+    }
+
+    /** What is in progress, and what a change has left to do. */
+    private static List<String> change(ClusterDocument cluster) {
+        List<String> lines = new ArrayList<>();
+        if (cluster.change() != null) {
+            lines.add("");
+            lines.add("under way: " + ProgressText.of(cluster.change()));
+        }
+        if (!cluster.transfers().isEmpty()) {
+            new TextTable<>(cluster.transfers())
+                    .column("PARTITION", Transfer::partition)
+                    .column("FROM", Transfer::from)
+                    .column("TO", Transfer::to)
+                    .column("KEYS SENT", Transfer::keysSent)
+                    .column("OF", Transfer::keysTotal)
+                    .lines()
+                    .forEach(lines::add);
+        }
+        if (!cluster.dropping().isEmpty()) {
+            lines.add("");
+            lines.add("dropping what they hold no longer: " + String.join(" ", cluster.dropping()));
+        }
+        return lines;
+    }
+
+    private static ReplicationBacklog backlog(
+            ClusterDocument cluster, Map<String, NodeDocument> reports) {
+        ReplicationBacklog backlog = new ReplicationBacklog();
+        for (Member member : cluster.members()) {
+            NodeDocument report = reports.get(member.id());
+            if (report == null) {
+                backlog.addSilent(member.id());
+            } else {
+                backlog.add(member.id(), report);
+            }
+        }
+        return backlog;
+    }
+
+    private Map<String, ApiClient> connect(ClusterDocument cluster) {
+        MemberClients clients = members();
+        Map<String, ApiClient> nodes = new LinkedHashMap<>();
+        for (Member member : cluster.members()) {
+            try {
+                if (member.reachable() && member.http() != null) {
+                    nodes.put(member.id(), clients.connect(member.id(), member.http()));
+                }
+            } catch (ProblemException e) {
+                System.err.println("coterie: warning: " + e.getMessage());
+            }
+        }
+        return nodes;
+    }
+
+    /** The reports of the members that respond. */
+    private static Map<String, NodeDocument> reports(Map<String, ApiClient> nodes) {
+        Map<String, NodeDocument> reports = new LinkedHashMap<>();
+        nodes.forEach((id, node) -> {
+            try {
+                reports.put(id, node.get("/v1/node").as(NodeDocument.class));
+            } catch (UnreachableException | ProblemException _) {
+                // It is shown as silent.
+            }
+        });
+        return reports;
+    }
+}

@@ -1,0 +1,168 @@
+package coterie.cli.monitor;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.MemberClients;
+import coterie.cli.api.ProblemException;
+import coterie.cli.command.DurationConverter;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.output.TextTable;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.ConcurrentSkipListMap;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "top",
+        description = {
+            "Shows the load of each member continuously.",
+            "Latencies are the upper bounds of histogram buckets."
+        },
+        footer = "coterie top --interval 5s",
+        mixinStandardHelpOptions = true)
+public final class TopCommand implements Subcommand {
+
+    private static final Duration TIMEOUT = Duration.ofSeconds(3);
+    private static final String OPERATIONS = "coterie_operation_duration_seconds_count";
+    private static final String READS = "\"(strong-)?(get|list|snapshot|lock-get|dynamodb-read)\"";
+    private static final String WRITES =
+            "\"(strong-)?(put|update|delete|transaction|lock|dynamodb-write)\"";
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = "--interval",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description = "the time between updates (default: 2s)")
+    private Duration interval = Duration.ofSeconds(2);
+
+    @Option(
+            names = "--count",
+            paramLabel = "N",
+            description = "exit after this many updates (default: never)")
+    private long count = Long.MAX_VALUE;
+
+    private final Map<String, ApiClient> nodes = new ConcurrentHashMap<>();
+    private final Map<String, String> obstacles = new ConcurrentSkipListMap<>();
+
+    @Override
+    public Integer call() throws InterruptedException {
+        if (count < 0) {
+            throw new ParameterException(
+                    command.commandLine(), "--count '" + count + "' is less than 0");
+        }
+        ApiClient any = new ApiClient(client.builder().timeout(TIMEOUT).build());
+        SortedMap<String, String> members = any.members();
+        MemberClients clients = client.members(any);
+        Map<String, Scrape> before = scrape(clients, members);
+        for (long shown = 0; shown < count; shown++) {
+            Thread.sleep(interval);
+            Map<String, Scrape> now = scrape(clients, members);
+            List<Row> rows = new ArrayList<>();
+            for (String id : members.keySet()) {
+                rows.add(Row.of(id, before.get(id), now.get(id)));
+            }
+            System.out.print(
+                    StandardOutput.isTerminal() ? "\u001b[H\u001b[2J" : shown > 0 ? "\n" : "");
+            lines(rows).forEach(System.out::println);
+            obstacles.values().forEach(text -> System.err.println("coterie: warning: " + text));
+            StandardOutput.check();
+            before = now;
+        }
+        return 0;
+    }
+
+    private Map<String, Scrape> scrape(MemberClients clients, Map<String, String> members) {
+        Map<String, Scrape> scrapes = new ConcurrentHashMap<>();
+        try (ExecutorService threads = Executors.newVirtualThreadPerTaskExecutor()) {
+            // A member that fails has no scrape, and its row says so.
+            members.forEach((id, address) -> {
+                var _ = threads.submit(() -> scrapes.put(id, scrape(clients, id, address)));
+            });
+        }
+        return scrapes;
+    }
+
+    private Scrape scrape(MemberClients clients, String id, String address) {
+        ApiClient node = nodes.get(id);
+        if (node == null) {
+            try {
+                node = clients.connect(id, address).withTimeout(TIMEOUT);
+            } catch (ProblemException e) {
+                obstacles.put(id, String.valueOf(e.getMessage()));
+                throw e;
+            }
+            nodes.put(id, node);
+            obstacles.remove(id);
+        }
+        return Scrape.of(new String(node.get("/metrics").successful().body(), UTF_8));
+    }
+
+    static List<String> lines(List<Row> rows) {
+        return new TextTable<>(rows)
+                .column("NODE", Row::id)
+                .column("STATE", Row::state)
+                .column("READS/S", row -> row.rate(OPERATIONS, READS))
+                .column("WRITES/S", row -> row.rate(OPERATIONS, WRITES))
+                .column("5XX/S", row -> row.rate("coterie_http_requests_seconds_count", "5xx"))
+                .column("429/S", row -> row.rate("coterie_http_overloaded_total", ""))
+                .column("P50 MS", row -> row.millis(0.5))
+                .column("P99 MS", row -> row.millis(0.99))
+                .column("CLIENTS", row -> row.level("coterie_http_connections", "", 1))
+                .column("KEYS", row -> row.level("coterie_storage_keys", "", 1))
+                .column("HINTS", row -> row.level("coterie_hints", "", 1))
+                .column("CPU %", row -> row.level("process_cpu_usage", "", 100))
+                .column("HEAP MB", row -> row.level("jvm_memory_used_bytes", "\"heap", 1e-6))
+                .lines();
+    }
+
+    /** A member's metrics and their growth. Without a measured interval, its figures are blank. */
+    record Row(String id, @Nullable Scrape now, Scrape grown, double seconds) {
+
+        static Row of(String id, @Nullable Scrape before, @Nullable Scrape now) {
+            Scrape grown = before == null || now == null ? new Scrape(Map.of()) : now.since(before);
+            return new Row(id, now, grown, grown.sum("process_uptime_seconds", ""));
+        }
+
+        String state() {
+            if (now == null || seconds <= 0) {
+                return now == null ? "silent" : "back";
+            }
+            return now.sum("coterie_ready", "") > 0 ? "ready" : "not-ready";
+        }
+
+        Object rate(String name, String labels) {
+            return seconds <= 0 ? "" : Math.round(grown.sum(name, labels) / seconds);
+        }
+
+        Object level(String name, String labels, double factor) {
+            return now == null || seconds <= 0 ? "" : Math.round(factor * now.sum(name, labels));
+        }
+
+        String millis(double share) {
+            double bound = grown.quantile(share) * 1_000;
+            String text = Double.isNaN(bound) ? "-" : Double.toString(bound);
+            return seconds <= 0 ? "" : text.replaceFirst("\\.0$", "");
+        }
+    }
+}

@@ -1,0 +1,143 @@
+package coterie.cli.monitor;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.command.DurationConverter;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.KeyParameters;
+import coterie.client.Coterie;
+import coterie.verify.Canary;
+import coterie.verify.VerificationResults;
+import java.time.Duration;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "verify",
+        description = {
+            "Checks the consistency guarantees of a running cluster.",
+            "It applies a small load and checks every response. If a guarantee is violated or"
+                    + " cannot be checked, it exits with 1 and keeps its keys for inspection."
+        },
+        footer = "coterie verify --duration 60s",
+        mixinStandardHelpOptions = true)
+public final class VerifyCommand implements Subcommand {
+
+    private static final int MAX_RATE = 500;
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = "--duration",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description = "the duration of the load, up to 1h (default: 60s)")
+    private Duration duration = Duration.ofSeconds(60);
+
+    @Option(
+            names = "--settle",
+            paramLabel = "TIME",
+            converter = DurationConverter.class,
+            description = "how long replicas may take to converge afterwards (default: 60s)")
+    private Duration settle = Duration.ofSeconds(60);
+
+    @Option(
+            names = "--rate",
+            paramLabel = "N",
+            description =
+                    "steps per second, of one or two requests each: 1 to "
+                            + MAX_RATE
+                            + " (default: 100)")
+    private int rate = 100;
+
+    @Option(
+            names = "--bucket",
+            paramLabel = "BUCKET",
+            description = "the bucket for its keys (default: coterie-verify)")
+    private String bucket = "coterie-verify";
+
+    @Option(names = "--no-strong", description = "skip strong keys, for example during an upgrade")
+    private boolean withoutStrong;
+
+    @Option(
+            names = "--changes",
+            description =
+                    "also check the change feed; if the bucket has none, turn it on, which needs"
+                            + " the admin role")
+    private boolean withFeed;
+
+    @Option(names = "--maps", description = "also check the counters and sets of maps")
+    private boolean withMaps;
+
+    @Override
+    public Integer call() {
+        if (rate < 1 || rate > MAX_RATE) {
+            throw new ParameterException(
+                    command.commandLine(), "--rate '" + rate + "' is not from 1 to " + MAX_RATE);
+        }
+        ApiClient any = client.client();
+        if (!any.properties(bucket).path("conflict").asText().equals("siblings")) {
+            throw new ProblemException(
+                    "not-verified: "
+                            + bucket
+                            + " is a last-write-wins bucket, which may discard concurrent writes;"
+                            + " choose another --bucket");
+        }
+        if (withFeed
+                && any.properties(bucket) instanceof ObjectNode properties
+                && !properties.has("changes")) {
+            any.request(
+                            "PUT",
+                            "/v1/buckets/" + KeyParameters.encoded(bucket),
+                            Map.of(),
+                            properties.put("changes", "1d").toString().getBytes(UTF_8))
+                    .successful();
+        }
+        Coterie given = client.builder().timeout(Duration.ofSeconds(10)).attempts(3).build();
+        String cluster = any.cluster();
+        String[] members =
+                any.members().values().stream()
+                        .filter(address -> isOf(cluster, given, address))
+                        .toArray(String[]::new);
+        System.err.println(
+                "verifying through " + (members.length == 0 ? "--url" : String.join(" ", members)));
+        Canary canary =
+                new Canary(
+                        members.length == 0 ? given : given.at(members),
+                        bucket,
+                        !withoutStrong,
+                        withFeed,
+                        withMaps);
+        long end = System.nanoTime() + duration.toNanos();
+        canary.load(rate, () -> System.nanoTime() - end < 0);
+        VerificationResults findings = canary.conclude(settle);
+        findings.lines().forEach(System.out::println);
+        return findings.areGood() ? 0 : 1;
+    }
+
+    /**
+     * Behind a tunnel or a load balancer, a member's own address leads nowhere, or to another
+     * cluster.
+     */
+    private static boolean isOf(String cluster, Coterie given, String address) {
+        try {
+            return new ApiClient(given).at(address).cluster().equals(cluster);
+        } catch (UnreachableException | ProblemException _) {
+            return false;
+        }
+    }
+}

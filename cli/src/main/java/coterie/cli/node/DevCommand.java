@@ -1,0 +1,255 @@
+package coterie.cli.node;
+
+import coterie.cli.command.ExitStatus;
+import coterie.cli.command.Subcommand;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.output.TextTable;
+import coterie.config.FileProblem;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import coterie.ring.NodeId;
+import coterie.server.LocalCluster;
+import coterie.server.Server;
+import coterie.server.StartException;
+import coterie.telemetry.Logging;
+import java.io.BufferedReader;
+import java.io.IOException;
+import java.io.InputStreamReader;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Comparator;
+import java.util.List;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "dev",
+        description = {
+            "Runs a whole cluster in one process, for development.",
+            "The nodes n1, n2, … listen on 127.0.0.1 only.",
+            "It reads these commands from standard input: kill NODE, start NODE, status, quit."
+        },
+        footer = "coterie dev --nodes 3 --data cluster",
+        mixinStandardHelpOptions = true,
+        abbreviateSynopsis = true,
+        sortOptions = false)
+public final class DevCommand implements Subcommand {
+
+    private static final int MAX_NODES = 64;
+    private static final int MAX_PORT = 65_535;
+    private static final String PROMPT_COMMANDS = "kill NODE, start NODE, status, quit";
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Option(
+            names = "--nodes",
+            paramLabel = "COUNT",
+            description = "the number of nodes (default: 3)")
+    private int nodes = 3;
+
+    @Option(
+            names = "--http-port",
+            paramLabel = "PORT",
+            description =
+                    "the HTTP port of the first node; the other nodes use the following ports; 0"
+                            + " picks free ports (default: 8101)")
+    private int httpPort = 8101;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            description =
+                    "keep the data in this directory (default: a temporary directory that is"
+                            + " deleted on exit)")
+    private @Nullable Path data;
+
+    @Mixin private final NodeOptions options = new NodeOptions();
+
+    @Override
+    public Integer call() throws StartException, InterruptedException, IOException {
+        if (nodes < 1 || nodes > MAX_NODES) {
+            throw new ParameterException(
+                    command.commandLine(), "--nodes '" + nodes + "' is not from 1 to " + MAX_NODES);
+        }
+        if (httpPort < 0 || httpPort + nodes - 1 > MAX_PORT) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "--http-port '"
+                            + httpPort
+                            + "' does not leave a port for each node; the highest port is "
+                            + MAX_PORT);
+        }
+        SettingSources sources = options.sources();
+        for (Setting setting : List.of(Setting.LOCAL_HOSTS, Setting.DYNAMODB_ECHO_OPTIONS)) {
+            if (!sources.has(setting)) {
+                sources.flag(setting, "true");
+            }
+        }
+        Settings settings = Settings.from(sources);
+        Logging.follow(settings.telemetry());
+        Path given = data;
+        Path directory = given != null ? given : temporary();
+        if (given == null) {
+            System.err.println(
+                    "coterie: data is in the temporary directory "
+                            + directory
+                            + ", which is deleted on exit");
+        }
+        LocalCluster cluster =
+                new LocalCluster(nodes, httpPort, directory, settings, NodeRuntime.host());
+        NodeRuntime.ShutdownHook end =
+                new NodeRuntime.ShutdownHook(() -> {
+                    cluster.stop();
+                    if (given == null) {
+                        remove(directory);
+                    }
+                });
+        try {
+            cluster.start();
+        } catch (StartException e) {
+            end.status(ExitStatus.FAILED);
+            throw e;
+        }
+        Logging.flush();
+        System.out.println("ready " + String.join(" ", cluster.urls()));
+        System.out.flush();
+        if (StandardOutput.isTerminal()) {
+            printFirstSteps(cluster.urls());
+        }
+        Thread prompt = new Thread(() -> takeCommands(cluster, end), "prompt");
+        prompt.setDaemon(true);
+        prompt.start();
+        end.await();
+        return 0;
+    }
+
+    private static void printFirstSteps(List<String> urls) {
+        System.err.printf(
+                """
+
+                Console: %1$s/
+                In another shell, write a value and read it:
+                    curl -X PUT -H 'Content-Type: text/plain' -d hello %1$s/v1/kv/greetings/first
+                    curl %2$s/v1/kv/greetings/first
+                Commands to type here: %3$s (for example: kill n1)
+
+                """,
+                urls.getFirst(), urls.getLast(), PROMPT_COMMANDS);
+    }
+
+    private Path temporary() {
+        try {
+            return Files.createTempDirectory("coterie-dev-");
+        } catch (IOException e) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "cannot create a temporary directory ("
+                            + FileProblem.reason(e)
+                            + "): choose a directory with --data",
+                    e);
+        }
+    }
+
+    /** Ends with standard input, which may well be closed from the start; the cluster goes on. */
+    private static void takeCommands(LocalCluster cluster, NodeRuntime.ShutdownHook end) {
+        try (BufferedReader in =
+                new BufferedReader(new InputStreamReader(System.in, StandardCharsets.UTF_8))) {
+            for (String line = in.readLine(); line != null; line = in.readLine()) {
+                if (line.strip().equals("quit")) {
+                    end.ask();
+                    return;
+                }
+                take(line.strip(), cluster);
+            }
+        } catch (IOException e) {
+            System.err.println("coterie: standard input cannot be read: " + e.getMessage());
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+    }
+
+    private static void take(String line, LocalCluster cluster) throws InterruptedException {
+        String[] words = line.split("\\s+", -1);
+        String name = words.length == 2 ? words[1] : "";
+        NodeId node =
+                cluster.nodes().stream()
+                        .filter(id -> id.value().equals(name))
+                        .findFirst()
+                        .orElse(null);
+        boolean ofNode = words[0].equals("kill") || words[0].equals("start");
+        if (line.isEmpty()) {
+            return;
+        }
+        if (words[0].equals("status") && words.length == 1) {
+            status(cluster).forEach(System.out::println);
+        } else if (ofNode && node == null) {
+            System.out.println("name one of the nodes " + cluster.nodes());
+        } else if (words[0].equals("kill") && node != null) {
+            kill(node, cluster);
+        } else if (words[0].equals("start") && node != null) {
+            start(node, cluster);
+        } else {
+            System.out.println("commands: " + PROMPT_COMMANDS);
+        }
+        System.out.flush();
+    }
+
+    private static void kill(NodeId node, LocalCluster cluster) {
+        if (cluster.running(node) == null) {
+            System.out.println(node + " is not running");
+        } else {
+            cluster.kill(node);
+            System.out.println("killed " + node);
+        }
+    }
+
+    private static void start(NodeId node, LocalCluster cluster) throws InterruptedException {
+        if (cluster.running(node) != null) {
+            System.out.println(node + " is already running");
+            return;
+        }
+        try {
+            cluster.start(node);
+            System.out.println("started " + node);
+        } catch (StartException e) {
+            System.out.println("cannot start " + node + ": " + e.getMessage());
+        }
+    }
+
+    private static List<String> status(LocalCluster cluster) {
+        List<NodeId> nodes = cluster.nodes();
+        return new TextTable<>(nodes)
+                .column("NODE", NodeId::value)
+                .column("STATE", node -> state(cluster.running(node)))
+                .column("HTTP", node -> cluster.urls().get(nodes.indexOf(node)))
+                .lines();
+    }
+
+    private static String state(@Nullable Server server) {
+        return server == null ? "killed" : server.isReady() ? "serving" : "starting";
+    }
+
+    private static void remove(Path directory) {
+        try (Stream<Path> files = Files.walk(directory)) {
+            files.sorted(Comparator.reverseOrder())
+                    .forEach(file -> {
+                        if (!file.toFile().delete()) {
+                            file.toFile().deleteOnExit();
+                        }
+                    });
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+}

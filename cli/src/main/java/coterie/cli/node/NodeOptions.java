@@ -1,0 +1,77 @@
+package coterie.cli.node;
+
+import coterie.config.Configuration;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.telemetry.Logging;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Spec;
+
+/** The options of commands that load a node's settings from a file, the environment and flags. */
+final class NodeOptions {
+
+    @Spec(Spec.Target.MIXEE)
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Option(
+            names = "--config",
+            paramLabel = "FILE",
+            description =
+                    "a YAML file with settings, or - for standard input (default: $COTERIE_CONFIG)")
+    private @Nullable Path file;
+
+    private boolean logsJson;
+
+    SettingSources sources() {
+        SettingSources sources = new SettingSources();
+        String environment = System.getenv("COTERIE_CONFIG");
+        if (file != null || environment != null) {
+            sources.file(file != null ? file : Path.of(environment));
+        }
+        List<String> warnings = new ArrayList<>(sources.fileWarnings());
+        sources.environment(System.getenv(), warnings::add);
+        for (Setting setting : Setting.values()) {
+            Object value =
+                    command.commandLine()
+                            .getParseResult()
+                            .matchedOptionValue("--" + setting.key(), null);
+            if (value != null) {
+                sources.flag(setting, value.toString());
+            }
+        }
+        logsJson =
+                command.name().equals("serve") && "json".equals(sources.text(Setting.LOG_FORMAT));
+        if (logsJson) {
+            Logging.useJson();
+        }
+        warnings.forEach(this::warn);
+        return sources;
+    }
+
+    /** Checked, and with its warnings printed. */
+    Configuration configuration() {
+        Configuration configuration = Configuration.from(sources());
+        configuration.warnings().forEach(this::warn);
+        return configuration;
+    }
+
+    /** Whether standard error is a JSON log, so that no plain text may be printed there. */
+    boolean logsJson() {
+        return logsJson;
+    }
+
+    private void warn(String warning) {
+        if (logsJson) {
+            LoggerFactory.getLogger(NodeOptions.class).warn(warning);
+        } else {
+            System.err.println("coterie: warning: " + warning);
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package coterie.cli.node;
+
+import coterie.cli.command.BuildVersion;
+import coterie.cli.command.ExitStatus;
+import coterie.config.Setting;
+import coterie.server.HostContext;
+import coterie.telemetry.Logging;
+import java.io.IOException;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CountDownLatch;
+import java.util.concurrent.atomic.AtomicInteger;
+import picocli.CommandLine;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Model.UsageMessageSpec;
+
+/** Process set-up shared by the commands that run nodes: flags for settings, and shutdown. */
+public final class NodeRuntime {
+
+    private static final Duration FATAL_FLUSH_TIMEOUT = Duration.ofSeconds(1);
+
+    private NodeRuntime() {}
+
+    /** Gives the command a flag for each setting. Its help lists them by topic. */
+    public static void addSettings(CommandLine line, boolean ofOneNode) {
+        List<OptionSpec> others = List.copyOf(line.getCommandSpec().options());
+        Map<Setting.Topic, List<OptionSpec>> settings = new EnumMap<>(Setting.Topic.class);
+        for (Setting setting : Setting.values()) {
+            if (ofOneNode || !setting.isOfOneNode()) {
+                OptionSpec option = option(setting);
+                line.getCommandSpec().addOption(option);
+                settings.computeIfAbsent(setting.topic(), _ -> new ArrayList<>()).add(option);
+            }
+        }
+        line.getHelpSectionMap()
+                .put(
+                        UsageMessageSpec.SECTION_KEY_OPTION_LIST,
+                        help -> {
+                            StringBuilder list = new StringBuilder();
+                            list.append(help.optionListExcludingGroups(others));
+                            settings.forEach((topic, options) ->
+                                    list.append("\n" + topic.title() + ":\n")
+                                            .append(help.optionListExcludingGroups(options)));
+                            return list.toString();
+                        });
+    }
+
+    private static OptionSpec option(Setting setting) {
+        String standard =
+                setting.standard() == null ? "" : " (default: " + setting.standard() + ")";
+        return OptionSpec.builder("--" + setting.key())
+                .type(String.class)
+                .arity(setting.isSwitch() ? "0..1" : "1")
+                .fallbackValue(setting.isSwitch() ? "true" : "")
+                .paramLabel("VALUE")
+                .description(setting.meaning().replace("%", "%%") + standard)
+                .build();
+    }
+
+    /**
+     * What this process gives a node: a core for each event loop, and one for all else that it does
+     * (docs/decisions.md). A broken invariant ends the process, so that nothing acts on a state
+     * gone wrong.
+     */
+    static HostContext host() throws IOException {
+        return new HostContext(
+                Math.max(1, Runtime.getRuntime().availableProcessors() - 1),
+                BuildVersion.current(),
+                broken -> {
+                    System.getLogger(NodeRuntime.class.getName())
+                            .log(
+                                    System.Logger.Level.ERROR,
+                                    "an invariant was violated; the process exits",
+                                    broken);
+                    // The other event loops still run, so the wait is short.
+                    Logging.flushed(FATAL_FLUSH_TIMEOUT).join();
+                    Runtime.getRuntime().halt(ExitStatus.FAILED.code());
+                });
+    }
+
+    /** The action that runs at shutdown. */
+    interface ShutdownAction {
+        void run() throws InterruptedException;
+    }
+
+    /**
+     * Shuts the process down exactly once, whether a signal, a command or the program itself
+     * requests it.
+     */
+    static final class ShutdownHook {
+
+        private final AtomicInteger status = new AtomicInteger();
+        private final CountDownLatch asked = new CountDownLatch(1);
+
+        /**
+         * Runs the ending when a signal comes or the program exits, and then halts with the status.
+         */
+        ShutdownHook(ShutdownAction ending) {
+            Runtime.getRuntime()
+                    .addShutdownHook(
+                            new Thread(
+                                    () -> {
+                                        try {
+                                            ending.run();
+                                        } catch (InterruptedException | RuntimeException e) {
+                                            System.getLogger(NodeRuntime.class.getName())
+                                                    .log(
+                                                            System.Logger.Level.ERROR,
+                                                            "the node did not stop cleanly",
+                                                            e);
+                                            status.compareAndSet(
+                                                    ExitStatus.DONE.code(),
+                                                    ExitStatus.FAILED.code());
+                                        }
+                                        Logging.flush();
+                                        // A process that a signal ends would report the signal; one
+                                        // that stopped in order reports 0.
+                                        Runtime.getRuntime().halt(status.get());
+                                    },
+                                    "stop"));
+        }
+
+        /** From now on the process ends with this status. */
+        void status(ExitStatus value) {
+            status.set(value.code());
+        }
+
+        /** Lets {@link #await} return. */
+        void ask() {
+            asked.countDown();
+        }
+
+        void await() throws InterruptedException {
+            asked.await();
+        }
+    }
+}

@@ -1,0 +1,101 @@
+package coterie.cli.node;
+
+import coterie.cli.command.ExitStatus;
+import coterie.cli.command.Subcommand;
+import coterie.config.Configuration;
+import coterie.replication.transport.NameLookup;
+import coterie.server.HostContext;
+import coterie.server.RemovalNotice;
+import coterie.server.Server;
+import coterie.server.StartException;
+import coterie.telemetry.Logging;
+import java.io.IOException;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicReference;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.LoggerFactory;
+import org.slf4j.event.Level;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+        name = "serve",
+        description = {
+            "Runs one node until it receives SIGINT or SIGTERM.",
+            "It prints 'ready URL' when it accepts requests.",
+            "Every setting below can also be given in a file (--config) or in the environment:"
+                    + " --storage.shards is storage.shards in the file, and COTERIE_STORAGE_SHARDS in"
+                    + " the environment. Options override the environment, which overrides the file."
+        },
+        footer = "coterie serve --id n1 --data n1 --cluster n1=127.0.0.1:9101",
+        mixinStandardHelpOptions = true,
+        abbreviateSynopsis = true,
+        sortOptions = false)
+public final class ServeCommand implements Subcommand {
+
+    @Mixin private final NodeOptions node = new NodeOptions();
+
+    @Override
+    public Integer call() throws StartException, InterruptedException, IOException {
+        NameLookup.disableCaching();
+        Configuration told = node.configuration();
+        Logging.follow(told.settings().telemetry());
+        AtomicReference<@Nullable Server> running = new AtomicReference<>();
+        NodeRuntime.ShutdownHook end =
+                new NodeRuntime.ShutdownHook(() -> {
+                    Server server = running.get();
+                    if (server != null) {
+                        server.stop();
+                    }
+                });
+        try {
+            HostContext host = NodeRuntime.host().with(farewell -> leave(farewell, end));
+            Server server = Server.start(told.identity(), told.settings(), host);
+            running.set(server);
+            if (server.awaitReady()) {
+                Logging.flush();
+                System.out.println("ready " + server.url());
+                System.out.flush();
+            }
+            end.await();
+            return 0;
+        } catch (StartException | RuntimeException e) {
+            end.status(ExitStatus.FAILED);
+            if (!node.logsJson()) {
+                throw e;
+            }
+            LoggerFactory.getLogger(ServeCommand.class).error(e.getMessage(), e);
+            return ExitStatus.FAILED.code();
+        }
+    }
+
+    /** Runs on an event loop, and must end the process even if nobody reads standard error. */
+    private void leave(RemovalNotice farewell, NodeRuntime.ShutdownHook end) {
+        end.status(
+                switch (farewell.kind()) {
+                    case IN_ORDER -> ExitStatus.DONE;
+                    case GIVEN_UP -> ExitStatus.NO_MEMBER;
+                    case FORGETFUL, RUNS_TWICE -> ExitStatus.FAILED;
+                });
+        var _ =
+                CompletableFuture.runAsync(
+                                () -> announce(farewell), Thread.ofPlatform().daemon()::start)
+                        .orTimeout(2 * Logging.FLUSH_TIMEOUT.toSeconds(), TimeUnit.SECONDS)
+                        .whenComplete((_, _) -> end.ask());
+    }
+
+    private void announce(RemovalNotice farewell) {
+        if (node.logsJson()) {
+            LoggerFactory.getLogger(ServeCommand.class)
+                    .atLevel(
+                            farewell.kind() == RemovalNotice.Kind.IN_ORDER
+                                    ? Level.INFO
+                                    : Level.ERROR)
+                    .log(farewell.words());
+        } else {
+            Logging.flush();
+            System.err.println("coterie: " + farewell.words());
+        }
+    }
+}

@@ -1,0 +1,329 @@
+package coterie.cli.options;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.MemberClients;
+import coterie.cli.command.StandardStream;
+import coterie.client.Codec;
+import coterie.client.Coterie;
+import coterie.config.FileProblem;
+import coterie.security.Pem;
+import coterie.security.Secrets;
+import java.io.IOException;
+import java.net.MalformedURLException;
+import java.net.URI;
+import java.net.URISyntaxException;
+import java.nio.file.Path;
+import java.security.GeneralSecurityException;
+import java.security.cert.X509Certificate;
+import java.util.Arrays;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import javax.net.ssl.KeyManager;
+import javax.net.ssl.SSLContext;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The options shared by commands that connect to a cluster. */
+public final class ClientOptions {
+
+    private static final String DEFAULT_URL = "http://127.0.0.1:8101";
+    private static final int MAX_PORT = 65_535;
+    private static final String QUORUM_HELP =
+            "strict: only primaries count; sloppy: fallback nodes count too (default:"
+                    + " the bucket's quorum)";
+    private static final String SESSION_HELP =
+            "use session consistency: see everything that was read or written with"
+                    + " --session before";
+
+    @Spec(Spec.Target.MIXEE)
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Option(
+            names = "--url",
+            paramLabel = "URL",
+            description =
+                    "the URL of any node, or a comma-separated list (default: $COTERIE_URL, or "
+                            + DEFAULT_URL
+                            + ")")
+    private @Nullable String url;
+
+    @Option(
+            names = "--token-file",
+            paramLabel = "FILE",
+            description =
+                    "a file that contains the access token (default: the token in $COTERIE_TOKEN)")
+    private @Nullable Path tokenFile;
+
+    @Option(
+            names = "--ca",
+            paramLabel = "FILE",
+            description =
+                    "the CA certificates to trust for https, in PEM (default: $COTERIE_CA, or the"
+                            + " system's)")
+    private @Nullable Path ca;
+
+    @Option(names = "--cert", paramLabel = "FILE", description = "a client certificate, in PEM")
+    private @Nullable Path cert;
+
+    @Option(
+            names = "--cert-key",
+            paramLabel = "FILE",
+            description = "the private key of the client certificate, in PEM")
+    private @Nullable Path certKey;
+
+    /** Read only once, since the files may be pipes. */
+    private @Nullable Credentials credentials;
+
+    private record Credentials(@Nullable String token, @Nullable SSLContext tls) {}
+
+    public ApiClient client() {
+        return new ApiClient(builder().build());
+    }
+
+    public MemberClients members(ApiClient any) {
+        String[] urls = urls();
+        return new MemberClients(
+                any,
+                urls.length == 1
+                        ? List.of(any)
+                        : Arrays.stream(urls)
+                                .map(one -> new ApiClient(builder(one).build()))
+                                .toList());
+    }
+
+    public Coterie.Builder builder() {
+        return builder(urls());
+    }
+
+    private Coterie.Builder builder(String... urls) {
+        Coterie.Builder builder = ApiClient.builder(urls);
+        try {
+            if (credentials == null) {
+                credentials = readCredentials();
+            }
+            String token = credentials.token();
+            if (token != null && !token.isBlank()) {
+                builder.token(token);
+            }
+            SSLContext tls = credentials.tls();
+            return tls == null ? builder : builder.tls(tls);
+        } catch (GeneralSecurityException | IllegalArgumentException e) {
+            throw new ParameterException(command.commandLine(), e.getMessage(), e);
+        }
+    }
+
+    private Credentials readCredentials() throws GeneralSecurityException {
+        StandardStream.requireOneReader(command.commandLine());
+        String named = System.getenv("COTERIE_CA");
+        Path authorities = ca != null || named == null ? ca : Path.of(named);
+        return new Credentials(
+                tokenFile == null
+                        ? System.getenv("COTERIE_TOKEN")
+                        : read(tokenFile, Secrets::read).lines().getFirst(),
+                authorities == null && cert == null && certKey == null ? null : tls(authorities));
+    }
+
+    private SSLContext tls(@Nullable Path authorities) throws GeneralSecurityException {
+        KeyManager[] keys = null;
+        if (cert != null && certKey != null) {
+            List<X509Certificate> chain = read(cert, Pem::certificates);
+            keys = read(certKey, file -> Pem.keys(chain, file)).getKeyManagers();
+        } else if (cert != null || certKey != null) {
+            throw new ParameterException(
+                    command.commandLine(), "--cert and --cert-key must be given together");
+        }
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(
+                keys,
+                authorities == null ? null : read(authorities, Pem::authorities).getTrustManagers(),
+                null);
+        return context;
+    }
+
+    private <T> T read(Path file, Codec.Conversion<Path, T> reader) {
+        try {
+            return reader.apply(StandardStream.readable(file));
+        } catch (IOException e) {
+            throw new ParameterException(
+                    command.commandLine(), "cannot use " + file + ": " + FileProblem.reason(e), e);
+        }
+    }
+
+    private String[] urls() {
+        String environment = System.getenv("COTERIE_URL");
+        String given = url != null ? url : environment != null ? environment : DEFAULT_URL;
+        String[] urls = given.split(",", -1);
+        if (!Arrays.stream(urls).allMatch(ClientOptions::isUrl)) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    (url != null ? "--url" : "COTERIE_URL")
+                            + " '"
+                            + given
+                            + "' is not http://HOST:PORT");
+        }
+        return urls;
+    }
+
+    private static boolean isUrl(String text) {
+        try {
+            URI uri = new URI(text);
+            // The URI itself knows no host with a _ in it, as docker compose makes them.
+            return ("http".equals(uri.getScheme()) || "https".equals(uri.getScheme()))
+                    && !uri.toURL().getHost().isEmpty()
+                    && uri.toURL().getPort() <= MAX_PORT
+                    && uri.getQuery() == null
+                    && uri.getFragment() == null;
+        } catch (URISyntaxException | MalformedURLException e) {
+            return false;
+        }
+    }
+
+    /** Options of the commands that read or write one value. */
+    public static final class Consistency {
+
+        @Option(
+                names = "--n",
+                paramLabel = "N",
+                description = "the number of replicas of the key (default: the bucket's n)")
+        private @Nullable String n;
+
+        @Option(names = "--quorum", paramLabel = "KIND", description = QUORUM_HELP)
+        private @Nullable String quorum;
+
+        @Option(
+                names = "--context",
+                paramLabel = "CONTEXT",
+                description =
+                        "the context of an earlier response: a read returns nothing older, and a"
+                                + " write replaces the values of that response")
+        private @Nullable String context;
+
+        @Option(
+                names = "--timeout-ms",
+                paramLabel = "MS",
+                description = "the request timeout in milliseconds: 1 to 60000 (default: 5000)")
+        private @Nullable String timeoutMs;
+
+        @Option(names = "--session", description = SESSION_HELP)
+        private boolean session;
+
+        private Map<String, String> headers() {
+            Map<String, String> headers = new LinkedHashMap<>();
+            put(headers, "Coterie-Consistency", session ? "session" : null);
+            put(headers, "Coterie-N", n);
+            put(headers, "Coterie-Quorum", quorum);
+            put(headers, "Coterie-Context", context);
+            put(headers, "Coterie-Timeout-Ms", timeoutMs);
+            return headers;
+        }
+
+        /** The headers of a read that waits for so many replies. */
+        public Map<String, String> headers(Replies replies) {
+            Map<String, String> headers = headers();
+            put(headers, "Coterie-R", replies.r);
+            return headers;
+        }
+
+        /** The headers of a write that waits for so many acknowledgements. */
+        public Map<String, String> headers(Acknowledgements acknowledgements) {
+            Map<String, String> headers = headers();
+            put(headers, "Coterie-W", acknowledgements.w);
+            return headers;
+        }
+
+        public static void put(Map<String, String> headers, String name, @Nullable String value) {
+            if (value != null) {
+                headers.put(name, value);
+            }
+        }
+    }
+
+    /** The timeout of the commands that have no other {@link Consistency} option. */
+    public static final class Timeout {
+
+        @Option(
+                names = "--timeout-ms",
+                paramLabel = "MS",
+                description =
+                        "the timeout of each request in milliseconds: 1 to 60000 (default: 5000)")
+        private @Nullable String millis;
+
+        public Map<String, String> headers() {
+            return millis == null ? Map.of() : Map.of(ApiClient.TIMEOUT_HEADER, millis);
+        }
+    }
+
+    /** The option of the commands that read. */
+    public static final class Replies {
+
+        @Option(
+                names = "--r",
+                paramLabel = "R",
+                description =
+                        "the number of replicas that must respond: a number, one, quorum or all"
+                                + " (default: the bucket's r; more if a listing needs it)")
+        private @Nullable String r;
+
+        /** How many replies were asked for, or null. */
+        public @Nullable String r() {
+            return r;
+        }
+
+        /** The R of a command that must find all keys, or null for strong keys. */
+        public @Nullable String orOverlapping(
+                ApiClient api, KeySpacePath space, String bucket, Timeout timeout) {
+            return r != null || space == KeySpacePath.STRONG
+                    ? r
+                    : api.overlappingR(bucket, timeout.headers());
+        }
+    }
+
+    /** The option of the commands that write. */
+    public static final class Acknowledgements {
+
+        @Option(
+                names = "--w",
+                paramLabel = "W",
+                description =
+                        "the number of replicas that must store the write: a number, one, quorum or"
+                                + " all (default: the bucket's w)")
+        private @Nullable String w;
+    }
+
+    /** The options of the commands that read and write many keys. */
+    public static final class Quorums {
+
+        @Mixin private final Replies replies = new Replies();
+
+        @Mixin private final Acknowledgements acknowledgements = new Acknowledgements();
+
+        @Mixin private final Timeout timeout = new Timeout();
+
+        @Option(names = "--quorum", paramLabel = "KIND", description = QUORUM_HELP)
+        private @Nullable String quorum;
+
+        @Option(names = "--session", description = SESSION_HELP)
+        private boolean session;
+
+        public Map<String, String> headers() {
+            Map<String, String> headers = new LinkedHashMap<>(timeout());
+            Consistency.put(headers, "Coterie-Consistency", session ? "session" : null);
+            Consistency.put(headers, "Coterie-Quorum", quorum);
+            Consistency.put(headers, "Coterie-R", replies.r);
+            Consistency.put(headers, "Coterie-W", acknowledgements.w);
+            return headers;
+        }
+
+        /** The only header that also applies to strong keys. */
+        public Map<String, String> timeout() {
+            return timeout.headers();
+        }
+    }
+}

@@ -1,0 +1,44 @@
+package coterie.cli.options;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+
+/** The options for the expiry of a written value. The node validates them. */
+public final class ExpiryOptions {
+    @Option(
+            names = "--ttl",
+            paramLabel = "TIME",
+            description = "the time to live, 1s to 36500d; none overrides the bucket's default")
+    private @Nullable String ttl;
+
+    @Option(
+            names = "--expires",
+            paramLabel = "WHEN",
+            description = "the time of expiry, such as 2027-01-31T12:00:00Z")
+    private @Nullable String expires;
+
+    public boolean areGiven() {
+        return ttl != null || expires != null;
+    }
+
+    public void addTo(Map<String, String> headers) {
+        ClientOptions.Consistency.put(headers, "Coterie-TTL", ttl);
+        ClientOptions.Consistency.put(headers, "Coterie-Expires", expires);
+    }
+
+    /** Fails if the node has ignored the expiry of a successful write. */
+    public void check(ApiClient.ApiResponse response) {
+        if (areGiven() && !"none".equals(ttl) && response.expires() == null) {
+            throw ignored();
+        }
+    }
+
+    /** A node of version 0.2.0 ignores the headers without an error. */
+    public static ProblemException ignored() {
+        return new ProblemException(
+                "unsupported: the value was stored without its expiry, because the node is too old");
+    }
+}

@@ -1,0 +1,123 @@
+package coterie.cli.options;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.output.StandardOutput;
+import coterie.http.edge.Json;
+import coterie.http.keys.EmbeddedValue;
+import java.io.IOException;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+
+/**
+ * The arguments that select a bucket and a key prefix, and the paged listing of the matching keys.
+ */
+public final class KeyPages {
+
+    private static final int PAGE_KEYS = 1_000;
+
+    @Option(
+            names = "--prefix",
+            paramLabel = "P",
+            description = "only keys that start with this prefix")
+    private @Nullable String prefix;
+
+    @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
+    private String bucket = "";
+
+    public KeyPages() {}
+
+    /** All keys of a bucket. */
+    public KeyPages(String bucket) {
+        this.bucket = bucket;
+    }
+
+    public String bucket() {
+        return bucket;
+    }
+
+    /**
+     * Hands over each page's keys, in the form in which they stand in documents.
+     *
+     * @param headers of the requests
+     */
+    public void forEach(
+            ApiClient client,
+            KeySpacePath space,
+            Map<String, String> headers,
+            Consumer<List<String>> page) {
+        forEach(client, space, headers, null, page);
+    }
+
+    /** The same behind a key, or from the first where that is null. */
+    public void forEach(
+            ApiClient client,
+            KeySpacePath space,
+            Map<String, String> headers,
+            @Nullable String from,
+            Consumer<List<String>> page) {
+        String after = from;
+        do {
+            StringBuilder target = new StringBuilder(target(space));
+            if (after != null) {
+                target.append("&after=").append(KeyParameters.encoded(after));
+            }
+            JsonNode document =
+                    ResponseJson.parse(
+                            client.request("GET", target.toString(), headers, null)
+                                    .successful()
+                                    .body());
+            if (!document.path("keys").isArray()) {
+                throw ProblemException.badResponse("the response is not a list of keys", null);
+            }
+            List<String> keys = new ArrayList<>();
+            document.path("keys").forEach(key -> keys.add(key.asText()));
+            page.accept(keys);
+            after = document.hasNonNull("next") ? document.get("next").asText() : null;
+        } while (after != null);
+    }
+
+    /** The path and query of the first page. */
+    public String target(KeySpacePath space) {
+        return space.path(bucket)
+                + "?limit="
+                + PAGE_KEYS
+                + (prefix == null ? "" : "&prefix=" + KeyParameters.encoded(prefix));
+    }
+
+    /**
+     * Prints each entry of a page on one line. It copies the bytes, so that no number in a value
+     * loses precision.
+     *
+     * @return the page's {@code next}, or null
+     */
+    public static @Nullable String printEntries(byte[] page, StandardOutput console)
+            throws IOException {
+        String next = null;
+        try (JsonParser parser = Json.FACTORY.createParser(page)) {
+            for (JsonToken token = parser.nextToken(); token != null; token = parser.nextToken()) {
+                if (token == JsonToken.START_OBJECT
+                        && parser.getParsingContext().getParent().inArray()) {
+                    // JSON has raw line breaks only between tokens.
+                    String entry = new String(EmbeddedValue.json(parser, page, false), UTF_8);
+                    console.line(entry.replace('\n', ' ').replace('\r', ' '));
+                } else if (token == JsonToken.VALUE_STRING && "next".equals(parser.currentName())) {
+                    next = parser.getText();
+                }
+            }
+        }
+        return next;
+    }
+}

@@ -1,0 +1,57 @@
+package coterie.cli.options;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.http.edge.PercentEncoding;
+import java.nio.charset.StandardCharsets;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** The positional {@code BUCKET} and {@code KEY} arguments of a command. */
+public final class KeyParameters {
+
+    @Spec(Spec.Target.MIXEE)
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Parameters(index = "0", paramLabel = "BUCKET", description = "the bucket")
+    private String bucket = "";
+
+    @Parameters(
+            index = "1",
+            paramLabel = "KEY",
+            description =
+                    "the key as 'keys' prints it: write %% as %%25; any other byte may be written as %%XX")
+    private String key = "";
+
+    public String bucket() {
+        return bucket;
+    }
+
+    /** The path of the value. */
+    public String path(KeySpacePath space) {
+        return space.path(bucket, key());
+    }
+
+    /** The same, after checking that no proxy turns it into the path of another key. */
+    public String path(ApiClient api, KeySpacePath space) {
+        api.requireIntactPath(bucket, key());
+        return path(space);
+    }
+
+    /** The key's bytes. */
+    public byte[] key() {
+        try {
+            return PercentEncoding.decode(key);
+        } catch (IllegalArgumentException e) {
+            throw new ParameterException(command.commandLine(), String.valueOf(e.getMessage()), e);
+        }
+    }
+
+    /** A text for a query. */
+    public static String encoded(String text) {
+        return PercentEncoding.encodeForTarget(text.getBytes(StandardCharsets.UTF_8));
+    }
+}

@@ -1,0 +1,94 @@
+package coterie.cli.options;
+
+import coterie.cli.api.KeySpacePath;
+import java.util.Map;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Model.OptionSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+/** The {@code --strong} option, which selects strong keys instead of ordinary keys. */
+public final class StrongOptions {
+
+    /** They choose a guarantee, and a strong key has one alone. */
+    private static final Set<String> OF_ORDINARY_KEYS =
+            Set.of("--n", "--r", "--w", "--quorum", "--context", "--session", "--replica");
+
+    @Spec(Spec.Target.MIXEE)
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Option(
+            names = "--strong",
+            description = "use strong keys, which have one linearizable value each")
+    private boolean strong;
+
+    /** The key space that was chosen. */
+    public KeySpacePath space() {
+        if (!strong) {
+            return KeySpacePath.ORDINARY;
+        }
+        for (OptionSpec option : command.commandLine().getParseResult().matchedOptions()) {
+            if (OF_ORDINARY_KEYS.contains(option.longestName())) {
+                throw new ParameterException(
+                        command.commandLine(),
+                        option.longestName() + " cannot be combined with --strong");
+            }
+        }
+        return KeySpacePath.STRONG;
+    }
+
+    /** The option for the fencing token of the lock that guards a strong key. */
+    public static final class Fence {
+
+        @Option(
+                names = "--fence",
+                paramLabel = "NAME=TOKEN",
+                description = "a fencing token, as 'coterie lock' provides it in COTERIE_FENCE")
+        private @Nullable String token;
+
+        public void addTo(Map<String, String> headers) {
+            ClientOptions.Consistency.put(headers, "Coterie-Fence", token);
+        }
+    }
+
+    /** The options for the precondition of a write to a strong key. */
+    public static final class Condition {
+
+        @Spec(Spec.Target.MIXEE)
+        @SuppressWarnings("NullAway.Init") // picocli sets it
+        private CommandSpec command;
+
+        @Option(
+                names = "--if-version",
+                paramLabel = "V",
+                description = "only if the value has this version, as 'get --json' prints it")
+        private @Nullable String version;
+
+        @Option(names = "--if-absent", description = "only if the key has no value")
+        private boolean absent;
+
+        /** Adds the condition to the headers of a write. */
+        public void addTo(Map<String, String> headers, KeySpacePath space) {
+            if (space == KeySpacePath.ORDINARY && (version != null || absent)) {
+                throw wrong((absent ? "--if-absent" : "--if-version") + " needs --strong");
+            }
+            if (version != null && absent) {
+                throw wrong("--if-version and --if-absent cannot be combined");
+            }
+            if (version != null) {
+                headers.put("If-Match", "\"" + version + "\"");
+            }
+            if (absent) {
+                headers.put("If-None-Match", "*");
+            }
+        }
+
+        private ParameterException wrong(String message) {
+            return new ParameterException(command.commandLine(), message);
+        }
+    }
+}

@@ -1,0 +1,88 @@
+package coterie.cli.output;
+
+import coterie.http.document.ChangeDocument;
+import coterie.http.document.PlanDocument;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+
+/** Formats the plan of a ring change as human-readable text. */
+public final class PlanText {
+
+    private static final int KIBI = 1024;
+
+    private PlanText() {}
+
+    /**
+     * A plan in lines.
+     *
+     * @param whole whether each move is named
+     */
+    public static List<String> of(PlanDocument plan, boolean whole) {
+        List<String> lines = new ArrayList<>();
+        String title = (plan.cancelled() ? "undoing: " : "") + change(plan.changeOrBlank());
+        lines.add(
+                title
+                        + (whole ? " would be" : "")
+                        + ": epoch "
+                        + plan.epoch()
+                        + ", "
+                        + plan.step());
+        PlanDocument.Cost cost = plan.cost();
+        if (!plan.cancelled() && cost != null) {
+            Long bytes = cost.estimatedBytes();
+            lines.add(
+                    "%s partitions change their owner (%s at least must), %s copies are to be made, %s"
+                            .formatted(
+                                    cost.partitionsMoved(),
+                                    cost.partitionsMovedAtLeast(),
+                                    cost.copies(),
+                                    bytes == null ? "of unknown size" : "about " + bytes(bytes)));
+        }
+        if (whole && !plan.moves().isEmpty()) {
+            new TextTable<>(plan.moves())
+                    .column("PARTITION", PlanDocument.Move::partition)
+                    .column("FROM", PlanDocument.Move::from)
+                    .column("TO", PlanDocument.Move::to)
+                    .lines()
+                    .forEach(lines::add);
+        }
+        return lines;
+    }
+
+    /** What was asked for, such as {@code replace n2 by n5}. */
+    public static String change(ChangeDocument change) {
+        return String.join(", ", change.byMember().stream().map(PlanText::part).toList());
+    }
+
+    private static String part(ChangeDocument change) {
+        String text = change.kind() + " " + change.member();
+        return switch (change.kind()) {
+            case "replace" -> text + " by " + change.by();
+            case "set" -> text + " weight " + change.weight() + " zone " + change.zone();
+            default -> text;
+        };
+    }
+
+    /** A size in the largest unit of which there is at least one. */
+    public static String bytes(long bytes) {
+        String[] units = {"bytes", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};
+        double size = bytes;
+        int unit = 0;
+        while (size >= KIBI) {
+            size /= KIBI;
+            unit++;
+        }
+        return unit == 0
+                ? bytes + " bytes"
+                : String.format(Locale.ROOT, "%.1f %s", size, units[unit]);
+    }
+
+    /** A time such as {@code 40 s}, {@code 3 min}, {@code 2 h}. */
+    public static String seconds(long seconds) {
+        if (seconds < 120) {
+            return seconds + " s";
+        }
+        return seconds < 7_200 ? seconds / 60 + " min" : seconds / 3_600 + " h";
+    }
+}

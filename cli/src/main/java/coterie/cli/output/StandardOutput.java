@@ -1,0 +1,63 @@
+package coterie.cli.output;
+
+import coterie.cli.api.ProblemException;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.charset.StandardCharsets;
+
+/** Buffered standard output that accepts raw bytes, because values are binary. */
+public final class StandardOutput implements AutoCloseable {
+
+    private static final int BUFFER_BYTES = 64 * 1024;
+
+    private final BufferedOutputStream out = new BufferedOutputStream(System.out, BUFFER_BYTES);
+    private int unchecked;
+
+    /**
+     * Prints the bytes.
+     *
+     * @throws ProblemException where what was printed before has not arrived
+     */
+    public void write(byte[] bytes) {
+        try {
+            out.write(bytes);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        unchecked += bytes.length;
+        if (unchecked >= BUFFER_BYTES) {
+            unchecked = 0;
+            check();
+        }
+    }
+
+    public void line(String text) {
+        write((text + "\n").getBytes(StandardCharsets.UTF_8));
+    }
+
+    /** Java's own stream keeps its failures to itself until it is asked. */
+    public static void check() {
+        if (System.out.checkError()) {
+            throw new ProblemException(
+                    "output-failed: cannot write to standard output: the disk is full or the pipe is closed");
+        }
+    }
+
+    @SuppressWarnings("SystemConsoleNull")
+    public // since JDK 25 it is null again where there is none
+    static boolean isTerminal() {
+        var console = System.console();
+        return console != null && console.isTerminal();
+    }
+
+    @Override
+    public void close() {
+        try {
+            out.flush();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+        check();
+    }
+}

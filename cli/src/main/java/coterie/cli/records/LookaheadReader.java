@@ -1,0 +1,346 @@
+package coterie.cli.records;
+
+import coterie.cli.api.ProblemException;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.CharConversionException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.CharBuffer;
+import java.nio.charset.Charset;
+import java.nio.charset.CharsetDecoder;
+import java.nio.charset.CoderResult;
+import java.nio.charset.CodingErrorAction;
+import java.nio.charset.StandardCharsets;
+import java.util.Arrays;
+import java.util.HexFormat;
+import java.util.Map;
+import org.apache.commons.compress.compressors.gzip.GzipCompressorInputStream;
+import org.jspecify.annotations.Nullable;
+import org.mozilla.universalchardet.UniversalDetector;
+
+/**
+ * Reads a text file as UTF-8, with look-ahead. The file may be UTF-8 or UTF-16, may have a byte
+ * order mark, and may be compressed with gzip.
+ *
+ * <p>Bytes stay buffered until they are consumed, and can be read repeatedly. A parser can
+ * therefore find the end of a record, and then consume exactly the text that it has checked.
+ */
+public final class LookaheadReader {
+
+    /**
+     * The part of the memory that a record may take. While it is read, stored and compared with
+     * what the cluster holds, it is there several times.
+     */
+    private static final int PART_OF_MEMORY = 10;
+
+    /** More than the export of the largest key, and within the limit of an array. */
+    private static final int MAX_RECORD_BYTES = 1_000 << 20;
+
+    /** How long a byte order mark is in UTF-8. */
+    static final int MARK_BYTES = 3;
+
+    private static final int CHUNK_BYTES = 1 << 16;
+
+    /** What a file begins with that is not what it should be, and what it is. */
+    private static final Map<String, String> OTHER_FILES =
+            Map.of(
+                    "504b0304", "a ZIP archive or a workbook",
+                    "28b52ffd", "compressed with zstd",
+                    "fd377a58", "compressed with xz",
+                    "425a6839", "compressed with bzip2");
+
+    private final InputStream in;
+    private final CharsetDecoder decoder;
+    private final ByteBuffer raw = ByteBuffer.allocate(CHUNK_BYTES).flip();
+    private final CharBuffer chars = CharBuffer.allocate(CHUNK_BYTES);
+    private final long maxBytes;
+    private byte[] ahead = new byte[CHUNK_BYTES];
+    private int from;
+    private int to;
+    private boolean isAtEnd;
+    private boolean hasNul;
+    private byte taken;
+    private Place place = new Place(1, 1);
+
+    /** A position in the file. Lines and columns start at 1, and columns count characters. */
+    public record Place(long line, long column) {
+        @Override
+        public String toString() {
+            return "line " + line + ", column " + column;
+        }
+    }
+
+    /**
+     * @throws CharConversionException where the file is something else than text
+     */
+    public LookaheadReader(InputStream file) throws IOException {
+        this(file, Math.min(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY, MAX_RECORD_BYTES));
+    }
+
+    /**
+     * @param maxBytes that a record may have
+     */
+    LookaheadReader(InputStream file, long maxBytes) throws IOException {
+        this.maxBytes = maxBytes;
+        BufferedInputStream plain = new BufferedInputStream(file, CHUNK_BYTES);
+        byte[] start = start(plain);
+        if (GzipCompressorInputStream.matches(start, start.length)) {
+            plain = new BufferedInputStream(new GzipMembers(plain), CHUNK_BYTES);
+            start = start(plain);
+        }
+        String other = OTHER_FILES.get(HexFormat.of().formatHex(start));
+        if (other != null) {
+            throw new CharConversionException("the file is not text; it is " + other);
+        }
+        this.in = plain;
+        this.decoder =
+                charset(start)
+                        .newDecoder()
+                        .onMalformedInput(CodingErrorAction.REPORT)
+                        .onUnmappableCharacter(CodingErrorAction.REPORT);
+        if (hasMark(0)) {
+            from = MARK_BYTES;
+        }
+    }
+
+    private static byte[] start(InputStream in) throws IOException {
+        in.mark(4);
+        byte[] start = in.readNBytes(4);
+        in.reset();
+        return start;
+    }
+
+    /** By the mark, or where there is none by the place of the zeros around an ASCII character. */
+    private static Charset charset(byte[] start) {
+        if (start.length < 2) {
+            return StandardCharsets.UTF_8;
+        }
+        int first = ((start[0] & 0xff) << 8) | (start[1] & 0xff);
+        if (first == 0xfffe || (start[0] != 0 && start[1] == 0)) {
+            return StandardCharsets.UTF_16LE;
+        }
+        return first == 0xfeff || (start[0] == 0 && start[1] != 0)
+                ? StandardCharsets.UTF_16BE
+                : StandardCharsets.UTF_8;
+    }
+
+    /** Where the next byte stands. */
+    public Place place() {
+        return place;
+    }
+
+    /** Where a byte stands that lies so far ahead. */
+    Place place(int offset) {
+        long line = place.line();
+        long column = place.column();
+        int end = Math.min(to, from + offset);
+        byte last = taken;
+        for (int i = from; i < end; i++) {
+            byte next = ahead[i];
+            if (next == '\r' || (next == '\n' && last != '\r')) {
+                line++;
+                column = 1;
+            } else if (next != '\n' && (next & 0xc0) != 0x80) {
+                column++;
+            }
+            last = next;
+        }
+        return new Place(line, column);
+    }
+
+    /**
+     * The byte that lies so far ahead, or -1 behind the end.
+     *
+     * @throws CharConversionException where the text goes on in another encoding
+     * @throws ProblemException where what lies ahead becomes too long for a record
+     */
+    int peek(int offset) throws IOException {
+        while (from + offset >= to) {
+            if (!fill()) {
+                return -1;
+            }
+        }
+        return ahead[from + offset] & 0xff;
+    }
+
+    /** Whether a byte order mark lies so far ahead, as it does within files that were joined. */
+    boolean hasMark(int offset) throws IOException {
+        return peek(offset) == 0xef && peek(offset + 1) == 0xbb && peek(offset + 2) == 0xbf;
+    }
+
+    /** Passes over some bytes, all of which have been seen. */
+    void skip(int length) {
+        if (length > 0) {
+            place = place(length);
+            from += length;
+            taken = ahead[from - 1];
+        }
+    }
+
+    /** Passes over the rest of the line and its end, however long it is. Returns its number. */
+    long skipLine() throws IOException {
+        long line = place.line();
+        while (place.line() == line && peek(0) >= 0) {
+            int length = 1;
+            while (from + length < to
+                    && ahead[from + length - 1] != '\n'
+                    && ahead[from + length - 1] != '\r') {
+                length++;
+            }
+            skip(length);
+        }
+        if (taken == '\r' && peek(0) == '\n') {
+            skip(1);
+        }
+        return line;
+    }
+
+    /** The text between two places ahead, all of which has been seen. */
+    String text(int start, int end) {
+        return new String(ahead, from + start, end - start, StandardCharsets.UTF_8);
+    }
+
+    /** The next bytes, all of which have been seen. */
+    byte[] take(int length) {
+        byte[] taken = Arrays.copyOfRange(ahead, from, from + length);
+        skip(length);
+        if (ahead.length > 16 * CHUNK_BYTES) {
+            // One long record should not cost its length for ever.
+            ahead = Arrays.copyOfRange(ahead, from, Math.max(to, from + CHUNK_BYTES));
+            to -= from;
+            from = 0;
+        }
+        return taken;
+    }
+
+    /** Reads on from here, and takes nothing. Of use until something is taken. */
+    public InputStream ahead() {
+        return new InputStream() {
+            private int offset;
+
+            @Override
+            public int read() throws IOException {
+                int next = peek(offset);
+                offset += next < 0 ? 0 : 1;
+                return next;
+            }
+
+            @Override
+            public int read(byte[] bytes, int start, int length) throws IOException {
+                if (length == 0 || peek(offset) < 0) {
+                    return length == 0 ? 0 : -1;
+                }
+                int count = Math.min(length, to - from - offset);
+                System.arraycopy(ahead, from + offset, bytes, start, count);
+                offset += count;
+                return count;
+            }
+        };
+    }
+
+    /**
+     * Brings more text, unless there is none.
+     *
+     * @throws ProblemException where what lies ahead is too long already; it stays there
+     */
+    private boolean fill() throws IOException {
+        if (to - from > maxBytes) {
+            throw new ProblemException(
+                    "bad-line: line "
+                            + place.line()
+                            + " begins a record of more than "
+                            + maxBytes
+                            + " bytes, which does not fit in memory; allow more with a heap"
+                            + " ten times its size, such as COTERIE_JAVA_OPTS=-Xmx10g");
+        }
+        while (true) {
+            chars.clear();
+            CoderResult result =
+                    hasNul ? CoderResult.UNDERFLOW : decoder.decode(raw, chars, isAtEnd);
+            if (append(chars.flip())) {
+                return true;
+            }
+            if (hasNul || result.isError()) {
+                throw notText(result);
+            }
+            if (isAtEnd) {
+                return false;
+            }
+            read();
+        }
+    }
+
+    private void read() throws IOException {
+        raw.compact();
+        int count;
+        try {
+            count = in.read(raw.array(), raw.position(), raw.remaining());
+        } catch (CharConversionException e) {
+            throw new CharConversionException(place(to - from) + ": " + e.getMessage());
+        }
+        isAtEnd = count < 0;
+        raw.position(raw.position() + Math.max(0, count)).flip();
+    }
+
+    private boolean append(CharBuffer text) throws IOException {
+        for (int i = text.position(); i < text.limit() && !hasNul; i++) {
+            if (text.get(i) == 0) {
+                hasNul = true;
+                text.limit(i);
+            }
+        }
+        ByteBuffer bytes = StandardCharsets.UTF_8.encode(text);
+        int length = bytes.remaining();
+        if (to + length > ahead.length) {
+            int held = to - from;
+            byte[] roomy =
+                    held + length > ahead.length / 2 ? new byte[roomy(held + length)] : ahead;
+            System.arraycopy(ahead, from, roomy, 0, held);
+            ahead = roomy;
+            from = 0;
+            to = held;
+        }
+        bytes.get(ahead, to, length);
+        to += length;
+        return length > 0;
+    }
+
+    /** Twice the need, but hardly more than a record may take. */
+    private int roomy(int neededBytes) {
+        long enough = Math.min(2L * neededBytes, maxBytes + 4L * CHUNK_BYTES);
+        return (int) Math.max(neededBytes, enough);
+    }
+
+    private CharConversionException notText(CoderResult result) throws IOException {
+        Place here = place(to - from);
+        if (hasNul) {
+            return new CharConversionException(
+                    here + ": a NUL character; the file is corrupt or is not text");
+        }
+        byte[] offender = new byte[Math.min(result.length(), raw.remaining())];
+        raw.get(raw.position(), offender);
+        String seeming = seemingCharset();
+        return new CharConversionException(
+                here
+                        + ": the bytes "
+                        + HexFormat.ofDelimiter(" ").withUpperCase().formatHex(offender)
+                        + " are not valid "
+                        + decoder.charset()
+                        + "; the file seems to be in "
+                        + (seeming == null ? "an unknown encoding" : seeming)
+                        + ", and must be saved as UTF-8 first");
+    }
+
+    private @Nullable String seemingCharset() throws IOException {
+        ByteArrayOutputStream around = new ByteArrayOutputStream();
+        around.write(ahead, from, to - from);
+        around.write(raw.array(), raw.position(), raw.remaining());
+        around.writeBytes(in.readNBytes(CHUNK_BYTES));
+        UniversalDetector detector = new UniversalDetector();
+        detector.handleData(around.toByteArray());
+        detector.dataEnd();
+        return detector.getDetectedCharset();
+    }
+}

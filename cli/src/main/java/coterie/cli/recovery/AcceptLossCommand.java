@@ -1,0 +1,43 @@
+package coterie.cli.recovery;
+
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.output.StandardOutput;
+import java.util.Map;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Option;
+
+@Command(
+        name = "accept-loss",
+        description = {
+            "Resumes strong keys after most replicas are PERMANENTLY lost.",
+            "These keys continue from the newest remaining copy. Their last writes may be lost, and"
+                    + " their locks may issue a fencing token twice. Other keys are not affected. Every"
+                    + " member must be running, with an empty data directory if necessary, or be in the"
+                    + " process of removal."
+        },
+        footer = "coterie accept-loss --epoch 7",
+        mixinStandardHelpOptions = true)
+public final class AcceptLossCommand implements Subcommand {
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Option(
+            names = "--epoch",
+            required = true,
+            paramLabel = "EPOCH",
+            description = "the epoch that 'status' printed when it reported the loss")
+    private long epoch;
+
+    @Override
+    public Integer call() {
+        client.client()
+                .request("POST", "/v1/cluster/accept-loss?epoch=" + epoch, Map.of(), new byte[0])
+                .successful();
+        try (StandardOutput console = new StandardOutput()) {
+            console.line("accepted; 'status' shows the partitions that remain to be fetched");
+        }
+        return 0;
+    }
+}

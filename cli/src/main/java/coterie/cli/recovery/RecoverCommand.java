@@ -1,0 +1,206 @@
+package coterie.cli.recovery;
+
+import coterie.cli.command.StandardStream;
+import coterie.cli.command.Subcommand;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.output.TextTable;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.ring.NodeId;
+import coterie.server.ClusterRecovery;
+import coterie.server.RecoveryPlan;
+import coterie.server.StartException;
+import coterie.server.Survivor;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.SecureRandom;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.List;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "recover",
+        description = {
+            "Restores the metadata log after most voters are PERMANENTLY lost.",
+            "",
+            "Without a majority of voters, a cluster still serves values. It cannot change the ring"
+                    + " or bucket properties, and it soon rejects strict requests. If the lost nodes"
+                    + " can return with their disks, restart them instead.",
+            "",
+            "  1. Stop every surviving node. Make sure that the lost nodes are not running.",
+            "  2. On each machine except one, run",
+            "       coterie recover --data DIR --export FILE",
+            "     and copy the file to the remaining machine.",
+            "  3. There, run",
+            "       coterie recover --data DIR --with FILE --with FILE …",
+            "     It prints the state of each node and the plan.",
+            "  4. Run the same command with --confirm CLUSTER-ID.",
+            "  5. Start the surviving nodes. Remove the lost nodes together: coterie remove ID...",
+            "     Or start them with empty data directories and --join.",
+            ""
+        },
+        footer = "coterie recover --data /var/lib/coterie --export n1.state",
+        mixinStandardHelpOptions = true)
+public final class RecoverCommand implements Subcommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Option(
+            names = "--data",
+            paramLabel = "DIR",
+            required = true,
+            description = "the data directory of a stopped surviving node; may be repeated")
+    private final List<Path> directories = new ArrayList<>();
+
+    @Option(
+            names = "--with",
+            paramLabel = "FILE",
+            description =
+                    "a file that --export wrote on another machine, or - for standard input; may be repeated")
+    private final List<Path> files = new ArrayList<>();
+
+    @Option(
+            names = "--export",
+            paramLabel = "FILE",
+            description =
+                    "write this node's cluster metadata to a file, or - for standard output, without changing anything")
+    private @Nullable Path export;
+
+    @Option(
+            names = "--confirm",
+            paramLabel = "CLUSTER-ID",
+            description = "abandon the lost nodes permanently and continue without them")
+    private @Nullable String confirm;
+
+    @Override
+    public Integer call() throws StartException, IOException {
+        if (export != null && (confirm != null || !files.isEmpty() || directories.size() != 1)) {
+            throw wrong("--export requires exactly one --data and no other option");
+        }
+        StandardStream.requireOneReader(command.commandLine());
+        if (!files.contains(StandardStream.NAME) && !StandardStream.NAME.equals(export)) {
+            return recover(files, null);
+        }
+        Path scratch = Files.createTempDirectory("coterie-recover");
+        Path copy = scratch.resolve("standard-input");
+        try {
+            return recover(StandardStream.spooled(files, copy), export == null ? null : copy);
+        } finally {
+            Files.deleteIfExists(copy);
+            Files.delete(scratch);
+        }
+    }
+
+    /**
+     * @param printed the scratch file for an export to standard output, or null
+     */
+    private int recover(List<Path> with, @Nullable Path printed)
+            throws StartException, IOException {
+        try (ClusterRecovery recovery =
+                        ClusterRecovery.open(directories, with, new SecureRandom());
+                StandardOutput console = new StandardOutput()) {
+            if (printed != null) {
+                recovery.export(printed);
+                console.write(Files.readAllBytes(printed));
+                return 0;
+            }
+            if (export != null) {
+                recovery.export(export);
+                console.line(
+                        "wrote "
+                                + export
+                                + "; copy it to the machine where you run 'recover --with'");
+                return 0;
+            }
+            survivors(recovery.survivors()).forEach(console::line);
+            RecoveryPlan plan = recovery.plan();
+            if (confirm == null) {
+                console.line("");
+                describe(plan).forEach(console::line);
+                return 0;
+            }
+            if (!confirm.equals(plan.cluster().value())) {
+                throw wrong(
+                        "--confirm is '"
+                                + confirm
+                                + "', but the cluster is "
+                                + plan.cluster()
+                                + "; nothing was changed");
+            }
+            recovery.carryOut(plan);
+            console.line("");
+            done(plan).forEach(console::line);
+            return 0;
+        }
+    }
+
+    private ParameterException wrong(String message) {
+        return new ParameterException(command.commandLine(), message);
+    }
+
+    private static List<String> survivors(List<Survivor> survivors) {
+        return new TextTable<>(survivors)
+                .column("NODE", survivor -> survivor.node().value())
+                .column("CLUSTER", survivor -> survivor.cluster().value())
+                .column("GENERATION", survivor -> survivor.knows().generation())
+                .column("ENTRIES", survivor -> survivor.knows().slots())
+                .column("EPOCH", survivor -> epoch(survivor.knows().state()))
+                .column("VOTES", survivor -> survivor.knows().mayVote() ? "yes" : "no")
+                .column("FOUND IN", Survivor::path)
+                .lines();
+    }
+
+    private static String epoch(@Nullable ClusterMetadata state) {
+        return state == null ? "-" : state.membership().epoch().toString();
+    }
+
+    private static List<String> describe(RecoveryPlan plan) {
+        List<String> lines = new ArrayList<>();
+        List<NodeId> voters = plan.longest().knows().voters().nodes();
+        lines.add(
+                "A majority of the voters "
+                        + names(voters)
+                        + " is missing. A new generation of the metadata log would start:");
+        lines.add("  with the log of " + plan.longest().node() + ", the longest;");
+        lines.add("  with " + names(plan.voters()) + " as the initial voters;");
+        lines.add(
+                "  at epoch "
+                        + plan.epoch()
+                        + ", far above any that the lost nodes can have reached.");
+        if (!plan.absent().isEmpty()) {
+            lines.add(
+                    "No state was given for "
+                            + names(plan.absent())
+                            + ". Changes that only these nodes know are lost. If one of them still"
+                            + " has its disk, stop here and add its file.");
+        }
+        lines.add("");
+        lines.add("To proceed, run the same command with --confirm " + plan.cluster());
+        return lines;
+    }
+
+    private static List<String> done(RecoveryPlan plan) {
+        List<String> lines = new ArrayList<>();
+        lines.add("A new generation has started with the voters " + names(plan.voters()) + ".");
+        lines.add(
+                "Start these nodes, then the other survivors. Any node that returns later follows"
+                        + " them.");
+        if (!plan.absent().isEmpty()) {
+            lines.add("Then remove: coterie remove " + names(plan.absent()) + " --wait");
+        }
+        return lines;
+    }
+
+    private static String names(Collection<NodeId> nodes) {
+        return nodes.stream().map(NodeId::value).collect(Collectors.joining(" "));
+    }
+}

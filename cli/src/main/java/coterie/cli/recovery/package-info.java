@@ -1,0 +1,5 @@
+/** Commands that recover a cluster from permanent loss. */
+@NullMarked
+package coterie.cli.recovery;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,139 @@
+package coterie.cli.transfer;
+
+import static java.nio.file.StandardOpenOption.APPEND;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.cli.records.ObjectLine;
+import coterie.cli.transfer.ExportIndex.Part;
+import coterie.http.ExportDocuments;
+import coterie.http.keys.ObjectDocument;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.ring.Key;
+import coterie.server.BackupReader;
+import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
+import java.io.BufferedOutputStream;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.FileChannel;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Writes the directory of {@code export-all} from backups. A second run starts over. */
+final class BackupExport implements BackupReader.Visitor {
+
+    /** Stands for the cluster's id in the index, so that no export of a cluster resumes it. */
+    static final String SOURCE = "backups";
+
+    /** Keys of all buckets arrive mixed, and there may be too many files to keep open. */
+    private static final int MAX_BUFFERED_BYTES = 8 << 20;
+
+    private final Path directory;
+    private final Omissions omissions;
+    private final Map<Part, Path> files = new LinkedHashMap<>();
+    private final Map<Path, List<byte[]>> buffered = new LinkedHashMap<>();
+    private long bufferedBytes;
+    private long keys;
+
+    BackupExport(Path directory, Omissions omissions) {
+        this.directory = directory;
+        this.omissions = omissions;
+    }
+
+    /** Returns the number of keys. */
+    long write(BackupReader backups) throws IOException {
+        ClusterMetadata agreed = backups.agreed();
+        // Unfinished until the end, whichever parts there turn out to be.
+        ExportIndex.begin(SOURCE, Map.of(), List.of(new Part("unknown", false)))
+                .save(directory, 0, null, 0);
+        omissions.clear();
+        backups.missing().forEach(id -> omissions.add(Omissions.Kind.MISSING_MEMBER, id));
+        Map<String, JsonNode> properties = new TreeMap<>();
+        JsonMapper json = new JsonMapper();
+        agreed.buckets()
+                .forEach((bucket, own) -> {
+                    properties.put(bucket, json.valueToTree(ExportDocuments.properties(own)));
+                    noteMissing(backups, own.n(), bucket);
+                });
+        noteMissing(backups, BucketProperties.DEFAULT.n(), "all without properties");
+        if (agreed.strong().areInUse()) {
+            noteMissing(backups, agreed.strong().copies(), "all with strong keys");
+        }
+        backups.read(this);
+        flush();
+        for (Path file : files.values()) {
+            try (FileChannel channel = FileChannel.open(file, WRITE)) {
+                channel.force(true);
+            }
+        }
+        ExportIndex.begin(SOURCE, properties, List.copyOf(files.keySet()))
+                .save(directory, files.size(), null, 0);
+        return keys;
+    }
+
+    private void noteMissing(BackupReader backups, int replicas, String buckets) {
+        long partitions = backups.missingPartitions(replicas);
+        if (partitions > 0) {
+            omissions.add(
+                    Omissions.Kind.INCOMPLETE_BUCKET, buckets + ": " + partitions + " partitions");
+        }
+    }
+
+    @Override
+    public void ordinary(Key key, Siblings siblings) throws IOException {
+        add(new Part(key.bucket(), false), ExportDocuments.objectDocument(key, siblings));
+    }
+
+    @Override
+    public void strong(Key key, String version, Content content) throws IOException {
+        add(new Part(key.bucket(), true), ObjectDocument.toJson(key, version, content));
+    }
+
+    @Override
+    public void table(String name) {
+        omissions.add(Omissions.Kind.TABLE, name);
+    }
+
+    @Override
+    public void corrupt(Key key, boolean isLost) {
+        omissions.add(isLost ? Omissions.Kind.CORRUPT_KEY : Omissions.Kind.CORRUPT_COPY, key);
+    }
+
+    private void add(Part part, byte[] document) throws IOException {
+        Path file = files.get(part);
+        if (file == null) {
+            file = Files.write(part.file(directory, files.size()), new byte[0]);
+            files.put(part, file);
+        }
+        byte[] line = ObjectLine.of(document);
+        buffered.computeIfAbsent(file, _ -> new ArrayList<>()).add(line);
+        bufferedBytes += line.length;
+        keys++;
+        if (bufferedBytes >= MAX_BUFFERED_BYTES) {
+            flush();
+        }
+    }
+
+    private void flush() throws IOException {
+        for (Map.Entry<Path, List<byte[]>> lines : buffered.entrySet()) {
+            try (OutputStream out =
+                    new BufferedOutputStream(Files.newOutputStream(lines.getKey(), APPEND))) {
+                for (byte[] line : lines.getValue()) {
+                    out.write(line);
+                    out.write('\n');
+                }
+            }
+        }
+        buffered.clear();
+        bufferedBytes = 0;
+        omissions.save();
+    }
+}

@@ -1,0 +1,279 @@
+package coterie.cli.transfer;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.DynamoClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.KeyPages;
+import coterie.cli.options.StrongOptions;
+import coterie.cli.output.StandardOutput;
+import coterie.cli.records.Batches;
+import coterie.cli.records.ObjectLine;
+import coterie.cli.records.StrongLine;
+import coterie.http.edge.PercentEncoding;
+import coterie.http.edge.ProblemCode;
+import coterie.ring.Key;
+import java.util.ArrayDeque;
+import java.util.Iterator;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.concurrent.ExecutionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+
+@Command(
+        name = "export",
+        description = {
+            "Prints all keys of a bucket with their values.",
+            "Each key is one line of JSON. 'import' reads this format."
+        },
+        footer = "coterie export cities >cities.jsonl",
+        mixinStandardHelpOptions = true)
+public final class ExportCommand implements Subcommand {
+
+    /** Reads in progress at once. Of their values only the one that is printed is in memory. */
+    private static final int CONCURRENT_READS = 8;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Mixin private final ClientOptions.Replies replies = new ClientOptions.Replies();
+
+    @Mixin private final ClientOptions.Timeout timeout = new ClientOptions.Timeout();
+
+    @Mixin private final StrongOptions strong = new StrongOptions();
+
+    @Mixin private final KeyPages pages = new KeyPages();
+
+    @Override
+    public Integer call() {
+        ApiClient api = client.client();
+        KeySpacePath space = strong.space();
+        AtomicLong listed = new AtomicLong();
+        AtomicLong deleted = new AtomicLong();
+        try (StandardOutput console = new StandardOutput()) {
+            export(
+                    api,
+                    space,
+                    pages,
+                    replies.orOverlapping(api, space, pages.bucket(), timeout),
+                    timeout.headers(),
+                    new Output(
+                            console::write,
+                            null,
+                            keys -> listed.addAndGet(keys.size()),
+                            _ -> deleted.incrementAndGet()));
+        } catch (ProblemException e) {
+            throw space == KeySpacePath.ORDINARY && e.hasCode("quorum-not-met")
+                    ? e.with(
+                            "\nThe export is incomplete. A lower --r may succeed, but can miss keys.")
+                    : e;
+        }
+        if (deleted.get() > 0) {
+            System.err.println(
+                    "coterie: warning: listed keys that had no value when they were read: "
+                            + deleted);
+        }
+        boolean isEmpty = listed.get() == deleted.get();
+        if (space == KeySpacePath.ORDINARY || isEmpty) {
+            reportOtherKeys(api, space, isEmpty);
+        }
+        if (isEmpty && new DynamoClient(api).isKnownTable(pages.bucket())) {
+            throw new ProblemException(
+                    "not-exported: '"
+                            + pages.bucket()
+                            + "' is a DynamoDB table; use 'backup', or Scan of that API");
+        }
+        return 0;
+    }
+
+    /** A bucket's ordinary and strong keys are separate, and one export has only one kind. */
+    private void reportOtherKeys(ApiClient api, KeySpacePath exported, boolean isEmpty) {
+        boolean isStrong = exported == KeySpacePath.ORDINARY;
+        String kind = isStrong ? "strong" : "ordinary";
+        AtomicLong count = new AtomicLong();
+        try {
+            if (!isStrong || api.hasStrongKeys()) {
+                pages.forEach(
+                        api,
+                        isStrong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY,
+                        timeout.headers(),
+                        keys -> count.addAndGet(keys.size()));
+            }
+        } catch (ProblemException | UnreachableException e) {
+            System.err.println(
+                    "coterie: warning: "
+                            + kind
+                            + " keys are not exported, and could not be counted: "
+                            + e.getMessage());
+            return;
+        }
+        String advice = "; export them " + (isStrong ? "with" : "without") + " --strong";
+        if (count.get() > 0 && isEmpty && isStrong) {
+            throw new ProblemException(
+                    "not-exported: the bucket has only strong keys: " + count + advice);
+        }
+        if (count.get() > 0) {
+            System.err.println(
+                    "coterie: warning: "
+                            + kind
+                            + " keys that were not exported: "
+                            + count
+                            + advice);
+        }
+    }
+
+    /**
+     * The destination of a bucket's exported lines.
+     *
+     * @param after the key after which the export starts, or null
+     * @param paged receives the keys of each page after its lines are written
+     * @param deleted receives each listed key that has no value
+     */
+    record Output(
+            Consumer<byte[]> bytes,
+            @Nullable String after,
+            Consumer<List<String>> paged,
+            Consumer<Key> deleted) {}
+
+    static void export(
+            ApiClient api,
+            KeySpacePath space,
+            KeyPages pages,
+            @Nullable String r,
+            Map<String, String> headers,
+            Output out) {
+        Map<String, String> lists = new LinkedHashMap<>(headers);
+        Map<String, String> reads = new LinkedHashMap<>(headers);
+        if (space == KeySpacePath.ORDINARY) {
+            reads.put("Accept", ApiClient.OBJECT_DOCUMENT);
+            ClientOptions.Consistency.put(reads, "Coterie-R", r);
+            // Keys are listed as completely as values are read.
+            ClientOptions.Consistency.put(lists, "Coterie-R", r);
+        }
+        try (ExecutorService readers = Executors.newFixedThreadPool(CONCURRENT_READS)) {
+            Export export =
+                    new Export(api, new Batches(api), space, pages.bucket(), reads, readers, out);
+            pages.forEach(api, space, lists, out.after(), export::print);
+        }
+    }
+
+    private record Export(
+            ApiClient api,
+            Batches batches,
+            KeySpacePath space,
+            String bucket,
+            Map<String, String> headers,
+            ExecutorService readers,
+            Output out) {
+
+        /** Prints the keys' documents in their order. */
+        void print(List<String> keys) {
+            int printed = space == KeySpacePath.ORDINARY ? printBatch(keys) : 0;
+            printOneByOne(keys.subList(printed, keys.size()));
+            out.paged().accept(keys);
+        }
+
+        /** Returns how many of the keys are done. */
+        private int printBatch(List<String> keys) {
+            Iterator<String> listed = keys.iterator();
+            return batches.read(
+                    keys.stream()
+                            .map(key -> Batches.request("get", bucket, key, null, null))
+                            .toList(),
+                    headers,
+                    result -> {
+                        String key = listed.next();
+                        if (result.isFound()) {
+                            out.bytes().accept(result.document());
+                            out.bytes().accept(new byte[] {'\n'});
+                        } else if (result.status() == 404) {
+                            out.deleted().accept(Key.of(bucket, PercentEncoding.decode(key)));
+                        }
+                        return result.isFound() || result.status() == 404;
+                    });
+        }
+
+        private void printOneByOne(List<String> keys) {
+            Queue<Future<Supplier<ApiClient.ApiResponse>>> begun = new ArrayDeque<>();
+            int asked = 0;
+            for (String key : keys) {
+                while (asked < keys.size() && begun.size() < CONCURRENT_READS) {
+                    String next = keys.get(asked++);
+                    begun.add(readers.submit(() -> begin(next)));
+                }
+                ApiClient.ApiResponse answer = answer(key, begun.remove());
+                if (answer.status() == ProblemCode.OVERLOADED.status()) {
+                    // The values that wait at the node may be what fills its allowance.
+                    for (; !begun.isEmpty(); asked--) {
+                        var _ = answer(key, begun.remove());
+                    }
+                    answer = begin(key).get();
+                }
+                print(key, answer);
+            }
+        }
+
+        private Supplier<ApiClient.ApiResponse> begin(String key) {
+            byte[] bytes = PercentEncoding.decode(key);
+            api.requireIntactPath(bucket, bytes);
+            return api.begin("GET", space.path(bucket, bytes), headers, null);
+        }
+
+        private ApiClient.ApiResponse answer(
+                String key, Future<Supplier<ApiClient.ApiResponse>> begun) {
+            Supplier<ApiClient.ApiResponse> answer = result(begun);
+            try {
+                return answer.get();
+            } catch (UnreachableException e) {
+                // A node does not wait for ever until whoever reads this output has read on.
+                return begin(key).get();
+            }
+        }
+
+        /** A key that has been deleted meanwhile has no line. */
+        private void print(String listed, ApiClient.ApiResponse answer) {
+            Key key = Key.of(bucket, PercentEncoding.decode(listed));
+            if (answer.isAbsenceOf(key)) {
+                out.deleted().accept(key);
+                return;
+            }
+            if (answer.successfulOrAbsent().status() == 404
+                    || (space == KeySpacePath.ORDINARY
+                            && !ObjectLine.keyOf(answer.body()).equals(listed))) {
+                throw ApiClient.changedPath(key);
+            }
+            out.bytes()
+                    .accept(
+                            space == KeySpacePath.STRONG
+                                    ? StrongLine.of(bucket, key.bytes(), answer)
+                                    : ObjectLine.of(answer.body()));
+            out.bytes().accept(new byte[] {'\n'});
+        }
+    }
+
+    static <T extends @Nullable Object> T result(Future<T> future) {
+        try {
+            return future.get();
+        } catch (ExecutionException e) {
+            if (e.getCause() instanceof RuntimeException cause) {
+                throw cause;
+            }
+            throw new IllegalStateException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+}

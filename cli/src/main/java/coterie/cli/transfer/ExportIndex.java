@@ -1,0 +1,153 @@
+package coterie.cli.transfer;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.ObjectReader;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ProblemException;
+import coterie.cli.options.KeyParameters;
+import coterie.storage.lmdb.DurableFile;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The index of a cluster's export directory, including the progress of the export.
+ *
+ * @param properties the properties of the buckets that have their own
+ * @param lengths the file lengths of the finished parts
+ * @param after the last key written to the first unfinished part, or null
+ * @param bytes the length of that part's file up to that key
+ */
+public record ExportIndex(
+        String cluster,
+        Map<String, JsonNode> properties,
+        List<Part> parts,
+        List<Long> lengths,
+        @Nullable String after,
+        long bytes) {
+
+    private static final String INDEX = "export.json";
+    private static final ObjectReader READER = new JsonMapper().readerFor(ExportIndex.class);
+
+    /** The keys of one bucket and kind. */
+    public record Part(String bucket, boolean strong) {
+        KeySpacePath space() {
+            return strong ? KeySpacePath.STRONG : KeySpacePath.ORDINARY;
+        }
+
+        /** Numbered, since some file systems take Carts for carts. */
+        Path file(Path directory, int index) {
+            return directory.resolve((index + 1) + "-" + KeyParameters.encoded(bucket) + ".jsonl");
+        }
+    }
+
+    /** Null where the directory has none. */
+    static @Nullable ExportIndex in(Path directory) throws IOException {
+        Path index = directory.resolve(INDEX);
+        try {
+            return read(Files.readAllBytes(index), index);
+        } catch (NoSuchFileException _) {
+            return null;
+        }
+    }
+
+    /** Whether the directory has files that are named like those of parts. */
+    static boolean hasParts(Path directory) throws IOException {
+        try (Stream<Path> files = Files.list(directory)) {
+            return files.anyMatch(
+                    file -> String.valueOf(file.getFileName()).matches("[1-9][0-9]*-.+\\.jsonl"));
+        }
+    }
+
+    static ExportIndex read(byte[] json, Path index) {
+        try {
+            ExportIndex export = READER.readValue(json);
+            if (export != null && export.isIntact()) {
+                return export;
+            }
+        } catch (IOException _) {
+            // It is rejected below, like one that is JSON and makes no sense.
+        }
+        throw new ProblemException(
+                "bad-request: " + index + " is not an index written by export-all");
+    }
+
+    private boolean isIntact() {
+        return Stream.of(cluster, properties, parts, lengths).allMatch(Objects::nonNull)
+                && lengths.size() <= parts.size()
+                && lengths.stream().allMatch(Objects::nonNull)
+                && parts.stream().allMatch(part -> part != null && part.bucket() != null);
+    }
+
+    public static ExportIndex begin(
+            String cluster, Map<String, JsonNode> properties, List<Part> parts) {
+        return new ExportIndex(cluster, properties, parts, List.of(), null, 0);
+    }
+
+    /**
+     * This export with the buckets and properties that the cluster has now, and without the
+     * progress that its files no longer show.
+     */
+    ExportIndex resumed(ExportIndex now, Path directory) throws IOException {
+        List<Part> all = Stream.concat(parts.stream(), now.parts.stream()).distinct().toList();
+        int intact = intactParts(directory);
+        return intact == done()
+                ? new ExportIndex(cluster, now.properties, all, lengths, after, bytes)
+                : new ExportIndex(
+                        cluster, now.properties, all, lengths.subList(0, intact), null, 0);
+    }
+
+    private int intactParts(Path directory) throws IOException {
+        for (int part = 0; part < done(); part++) {
+            Path file = file(directory, part);
+            if (!Files.exists(file) || Files.size(file) != lengths.get(part)) {
+                return part;
+            }
+        }
+        return done();
+    }
+
+    /** Writes the index with that progress. */
+    public ExportIndex save(Path directory, int wholeParts, @Nullable String lastKey, long length)
+            throws IOException {
+        List<Long> whole = new ArrayList<>(lengths.subList(0, Math.min(done(), wholeParts)));
+        while (whole.size() < wholeParts) {
+            whole.add(Files.size(file(directory, whole.size())));
+        }
+        ExportIndex next = new ExportIndex(cluster, properties, parts, whole, lastKey, length);
+        DurableFile.replace(
+                directory, INDEX, ByteBuffer.wrap(new JsonMapper().writeValueAsBytes(next)));
+        return next;
+    }
+
+    Path file(Path directory, int part) {
+        return parts.get(part).file(directory, part);
+    }
+
+    boolean isFinished() {
+        return done() == parts.size();
+    }
+
+    int done() {
+        return lengths.size();
+    }
+
+    String title(int part) {
+        return "["
+                + (part + 1)
+                + "/"
+                + parts.size()
+                + "] "
+                + (parts.get(part).strong() ? "strong " : "")
+                + parts.get(part).bucket();
+    }
+}

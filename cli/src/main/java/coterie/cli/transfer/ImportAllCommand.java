@@ -1,0 +1,145 @@
+package coterie.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.command.StandardStream;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.options.KeyParameters;
+import coterie.replication.membership.metadata.Grant;
+import coterie.storage.lmdb.DurableFile;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.ByteBuffer;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.TreeMap;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "import-all",
+        description = {
+            "Imports a directory that 'export-all' wrote.",
+            "It sets bucket properties first. After an interruption, run it again to resume:"
+                    + " finished buckets are skipped, and no value is written twice."
+        },
+        footer = "coterie import-all dump",
+        mixinStandardHelpOptions = true)
+public final class ImportAllCommand implements Subcommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Mixin private final ClientOptions.Quorums quorums = new ClientOptions.Quorums();
+
+    @Option(
+            names = "--continue",
+            description = "list rejected lines and continue, instead of stopping at the first")
+    private boolean mayContinue;
+
+    @Parameters(paramLabel = "DIR", description = "the directory that 'export-all' wrote")
+    private Path directory = Path.of("");
+
+    @Override
+    public Integer call() throws IOException {
+        StandardStream.requireDirectory(command.commandLine(), directory);
+        ExportIndex export = finishedExport();
+        ApiClient api = client.client();
+        api.requireRole(
+                Grant.Role.WRITE, export.parts().stream().map(ExportIndex.Part::bucket).toList());
+        setProperties(api, export);
+        String name = "imported-into-" + KeyParameters.encoded(api.cluster());
+        DurableFile progress = new DurableFile(directory, name);
+        int done =
+                progress.read() instanceof DurableFile.Sound sound
+                        ? ByteBuffer.wrap(sound.bytes()).getInt()
+                        : 0;
+        if (done > 0) {
+            System.err.println(
+                    "skipping the buckets that an earlier run finished: %s; delete %s to start over"
+                            .formatted(done, directory.resolve(name)));
+        }
+        boolean isComplete = true;
+        for (; done < export.parts().size(); done++) {
+            if (isComplete && Files.isWritable(directory)) {
+                progress.write(ByteBuffer.allocate(Integer.BYTES).putInt(done).array());
+            }
+            isComplete &= importPart(api, export, done);
+        }
+        if (!isComplete) {
+            throw new ProblemException("incomplete: the lines named above were not imported");
+        }
+        if (Files.isWritable(directory)) {
+            Files.deleteIfExists(directory.resolve(name));
+        }
+        var _ = new Omissions(directory).report();
+        System.err.println("imported all of " + directory);
+        return 0;
+    }
+
+    private ExportIndex finishedExport() throws IOException {
+        ExportIndex export = ExportIndex.in(directory);
+        if (export != null && export.isFinished()) {
+            return export;
+        }
+        String reason;
+        if (export != null) {
+            reason = "run 'export-all' again to finish it";
+        } else if (!Files.exists(directory)) {
+            reason = "there is no such directory";
+        } else if (ExportIndex.hasParts(directory)) {
+            reason = "its export.json is missing: restore that, or give each file to 'import'";
+        } else {
+            reason = "it has no export.json. For a DynamoDB export, use 'import --table'";
+        }
+        throw new ProblemException(
+                "not-imported: " + directory + " does not contain a finished export; " + reason);
+    }
+
+    private void setProperties(ApiClient api, ExportIndex export) {
+        Map<String, JsonNode> changed = new TreeMap<>(export.properties());
+        changed.entrySet().removeIf(one -> one.getValue().equals(api.properties(one.getKey())));
+        api.requireRole(Grant.Role.ADMIN, changed.keySet());
+        changed.forEach((bucket, properties) ->
+                api.request(
+                                "PUT",
+                                "/v1/buckets/" + KeyParameters.encoded(bucket),
+                                quorums.timeout(),
+                                properties.toString().getBytes(UTF_8))
+                        .successful());
+    }
+
+    /** Returns whether no line was rejected. */
+    private boolean importPart(ApiClient api, ExportIndex export, int index) throws IOException {
+        ExportIndex.Part part = export.parts().get(index);
+        System.err.println(export.title(index));
+        Path file = export.file(directory, index);
+        if (Files.size(file) != export.lengths().get(index)) {
+            throw new ProblemException(
+                    "not-imported: "
+                            + file
+                            + " has "
+                            + Files.size(file)
+                            + " bytes, but was exported with "
+                            + export.lengths().get(index));
+        }
+        Map<String, String> headers = part.strong() ? quorums.timeout() : quorums.headers();
+        ImportedLine.Target target =
+                new ImportedLine.Target(api, part.space(), part.bucket(), headers, headers);
+        try (InputStream in = Files.newInputStream(file)) {
+            return new ImportCommand(mayContinue).importFrom(in, target) == 0;
+        }
+    }
+}

@@ -1,0 +1,140 @@
+package coterie.cli.transfer;
+
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Semaphore;
+import java.util.function.BiConsumer;
+import java.util.stream.Stream;
+
+/**
+ * Stores imported lines concurrently. All lines of a key go to one writer, which stores them in
+ * order so that each replaces the previous one. A writer takes its waiting lines as a group, so
+ * that they can be sent as a batch.
+ */
+final class LineWriters implements AutoCloseable {
+
+    private static final int WRITERS = 16;
+
+    private static final int MAX_GROUP_LINES = 64;
+
+    /** Keeps a batch below the default body limit of common proxies. */
+    private static final int MAX_GROUP_BYTES = 256 * 1024;
+
+    /** Lines that have been read and not been stored. */
+    private static final int MAX_LINES = 2 * WRITERS * MAX_GROUP_LINES;
+
+    /**
+     * The part of the memory that they may take together: each is there several times, as a line,
+     * as a value, and as what the cluster holds.
+     */
+    private static final int PART_OF_MEMORY = 8;
+
+    /** With more in flight, a large heap would overload the nodes. */
+    private static final int MAX_BYTES = 32 << 20;
+
+    /**
+     * The keys whose last context a writer remembers. By the time that so many others have been
+     * written, a write has come to all replicas that can be reached.
+     */
+    private static final int MAX_CONTEXTS = 1_024;
+
+    /**
+     * A line that waits for its writer.
+     *
+     * @param place among the records of the file
+     */
+    record Pending(ImportedLine line, long place) {}
+
+    /**
+     * @param written the contexts of what it has written last, by path
+     */
+    private record Writer(
+            ExecutorService thread, Queue<Pending> waiting, Map<String, String> written) {}
+
+    private final long lineBytes =
+            Math.min(Runtime.getRuntime().maxMemory() / PART_OF_MEMORY, MAX_BYTES) / MAX_LINES;
+    private final Semaphore room = new Semaphore(MAX_LINES);
+    private final List<Writer> writers =
+            Stream.generate(() ->
+                            new Writer(
+                                    Executors.newSingleThreadExecutor(),
+                                    new ConcurrentLinkedQueue<>(),
+                                    contexts()))
+                    .limit(WRITERS)
+                    .toList();
+    private final BiConsumer<List<Pending>, Map<String, String>> store;
+
+    /**
+     * @param store stores lines of different keys; it is handed the contexts of earlier writes
+     */
+    LineWriters(BiConsumer<List<Pending>, Map<String, String>> store) {
+        this.store = store;
+    }
+
+    private static Map<String, String> contexts() {
+        return new LinkedHashMap<>() {
+            private static final long serialVersionUID = 1L;
+
+            @Override
+            protected boolean removeEldestEntry(Map.Entry<String, String> eldest) {
+                return size() > MAX_CONTEXTS;
+            }
+        };
+    }
+
+    /**
+     * Has the line stored as soon as there is room for it. A long one counts as several; one that
+     * takes all the room is stored when this returns, so that no other is read beside it.
+     */
+    void add(Pending pending) throws InterruptedException {
+        int places = places(pending);
+        room.acquire(places);
+        Writer writer = writers.get(Math.floorMod(pending.line().keyHash(), WRITERS));
+        writer.waiting().add(pending);
+        writer.thread().execute(() -> storeGroup(writer));
+        if (places == MAX_LINES) {
+            room.acquire(places);
+            room.release(places);
+        }
+    }
+
+    private int places(Pending pending) {
+        return Math.clamp(1 + pending.line().sizeBytes() / lineBytes, 1, MAX_LINES);
+    }
+
+    private void storeGroup(Writer writer) {
+        List<Pending> group = new ArrayList<>();
+        Set<ByteBuffer> keys = new HashSet<>();
+        long bytes = 0;
+        for (Pending next = writer.waiting().peek(); next != null; next = writer.waiting().peek()) {
+            bytes += next.line().sizeBytes();
+            boolean fits =
+                    group.isEmpty() || (group.size() < MAX_GROUP_LINES && bytes <= MAX_GROUP_BYTES);
+            if (!fits || !keys.add(ByteBuffer.wrap(next.line().key()))) {
+                break;
+            }
+            group.add(writer.waiting().remove());
+        }
+        try {
+            store.accept(group, writer.written());
+        } finally {
+            room.release(group.stream().mapToInt(this::places).sum());
+        }
+    }
+
+    /** Returns once all lines are stored. */
+    @Override
+    public void close() {
+        writers.forEach(writer -> writer.thread().shutdown());
+        writers.forEach(writer -> writer.thread().close());
+    }
+}

@@ -1,0 +1,180 @@
+package coterie.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.core.JsonParser;
+import com.fasterxml.jackson.core.JsonToken;
+import com.fasterxml.jackson.databind.util.RawValue;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.options.ClientOptions;
+import coterie.cli.records.ObjectLine;
+import coterie.http.edge.Json;
+import coterie.http.keys.EmbeddedValue;
+import coterie.http.keys.MapDocument;
+import coterie.replication.strong.register.RequestId;
+import java.io.IOException;
+import java.math.BigInteger;
+import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+
+/** Replaces the value of a key with an exported map. */
+public final class MapImport {
+
+    private static final Map<String, String> MEMBERS =
+            Map.of(
+                    "counters",
+                    "increment",
+                    "sets",
+                    "add",
+                    "registers",
+                    "assign",
+                    "flags",
+                    "enable");
+
+    private static final String REQUEST_ID = "Coterie-Request-Id";
+
+    /** A counter beyond 64 bits takes several increments. */
+    private static final int MAX_COUNTER_BITS = 74;
+
+    private final Map<String, Object> update = new LinkedHashMap<>();
+    private final Map<String, BigInteger> counters = new LinkedHashMap<>();
+    private final Set<String> fields = new LinkedHashSet<>();
+
+    private final byte[] json;
+
+    /** Maps do not expire, so an expiring value of their content type is a plain copy of one. */
+    static boolean isMap(ObjectLine.Restored value) {
+        return value.contentType().equals(MapDocument.CONTENT_TYPE) && !value.expires();
+    }
+
+    /**
+     * @throws ProblemException if the value is not a valid map
+     */
+    public MapImport(ObjectLine.Restored map) {
+        json = Objects.requireNonNullElse(map.bytes(), new byte[0]);
+        try (JsonParser parser = ObjectLine.FACTORY.createParser(json)) {
+            if (parser.nextToken() != JsonToken.START_OBJECT) {
+                throw new IOException("it is not a JSON object");
+            }
+            while (parser.nextToken() == JsonToken.FIELD_NAME) {
+                String member = parser.currentName();
+                if (!MEMBERS.containsKey(member)) {
+                    throw new IOException("it has the unknown member '" + member + "'");
+                }
+                parser.nextToken();
+                byte[] group = EmbeddedValue.json(parser, json, false);
+                update.put(MEMBERS.get(member), new RawValue(new String(group, UTF_8)));
+                readFields(member, group);
+            }
+        } catch (IOException e) {
+            throw new ProblemException(
+                    "bad-line: the map is not valid: "
+                            + String.valueOf(e.getMessage()).lines().findFirst().orElse(""));
+        }
+    }
+
+    private void readFields(String member, byte[] group) throws IOException {
+        try (JsonParser parser = ObjectLine.FACTORY.createParser(group)) {
+            if (parser.nextToken() != JsonToken.START_OBJECT && member.equals("counters")) {
+                throw new IOException("its counters are not a JSON object");
+            }
+            for (JsonToken token = parser.nextToken();
+                    token == JsonToken.FIELD_NAME || token == JsonToken.VALUE_STRING;
+                    token = parser.nextToken()) {
+                String field = parser.getText();
+                fields.add(field);
+                if (token == JsonToken.FIELD_NAME) {
+                    JsonToken value = parser.nextToken();
+                    if (member.equals("counters")) {
+                        if (value != JsonToken.VALUE_NUMBER_INT
+                                || parser.getBigIntegerValue().bitLength() > MAX_COUNTER_BITS) {
+                            throw new IOException(
+                                    "the counter '"
+                                            + field
+                                            + "' must be an integer of at most "
+                                            + MAX_COUNTER_BITS
+                                            + " bits");
+                        }
+                        counters.put(field, parser.getBigIntegerValue());
+                    }
+                    parser.skipChildren();
+                }
+            }
+        }
+    }
+
+    /**
+     * Clears the old fields in the same update. After a separate delete, a replica that had missed
+     * it would continue its old totals.
+     *
+     * @param held the key's present map, if it has one
+     * @param context that of the read which found them
+     */
+    public void store(
+            ImportedLine.Target target,
+            String path,
+            List<ObjectLine.Restored> held,
+            @Nullable String context) {
+        // Another import may have created the counters since the read.
+        Set<String> cleared = new LinkedHashSet<>(counters.keySet());
+        held.forEach(map -> cleared.addAll(new MapImport(map).fields));
+        update.put("clear", cleared);
+        for (int step = 0; step == 0 || !counters.isEmpty(); step++) {
+            update.put("increment", takeAmounts());
+            Map<String, String> headers = new LinkedHashMap<>(target.writeHeaders());
+            ClientOptions.Consistency.put(headers, "Coterie-Context", context);
+            headers.put(REQUEST_ID, requestId(step, step == 0 && !held.isEmpty() ? context : null));
+            send(target.client(), path, headers);
+            update.clear();
+        }
+    }
+
+    /**
+     * Imports that replace the same state with the same map share an id, so their increments count
+     * once. It is short, because each counter stores it.
+     *
+     * @param replaced the context of the map that this step clears, or null
+     */
+    private String requestId(int step, @Nullable String replaced) {
+        return Long.toUnsignedString(
+                RequestId.hash(step + " " + replaced, json).getLong(), Character.MAX_RADIX);
+    }
+
+    private void send(ApiClient api, String path, Map<String, String> headers) {
+        byte[] body = Json.bytes(update);
+        String target = path;
+        ApiClient.ApiResponse response = api.request("POST", target, headers, body);
+        if (response.isProblem("conflict")) {
+            // The bucket got a ttl or last-write-wins after the map. Version 0.3.0 rejects force.
+            target += "?force=true";
+            ApiClient.ApiResponse forced = api.request("POST", target, headers, body);
+            response = forced.status() == 400 ? response : forced;
+        }
+        if (response.isProblem("too-many-siblings")) {
+            // A nearly full map has no room for the ids.
+            headers.remove(REQUEST_ID);
+            response = api.request("POST", target, headers, body);
+        }
+        response.successful();
+    }
+
+    private Map<String, Long> takeAmounts() {
+        Map<String, Long> amounts = new LinkedHashMap<>();
+        counters.replaceAll((field, total) -> {
+            long amount =
+                    total.bitLength() < Long.SIZE
+                            ? total.longValue()
+                            : total.signum() * Long.MAX_VALUE;
+            amounts.put(field, amount);
+            return total.subtract(BigInteger.valueOf(amount));
+        });
+        counters.values().removeIf(rest -> rest.signum() == 0);
+        return amounts;
+    }
+}

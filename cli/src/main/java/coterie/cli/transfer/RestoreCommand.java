@@ -1,0 +1,148 @@
+package coterie.cli.transfer;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.MemberClients;
+import coterie.cli.api.ProblemException;
+import coterie.cli.command.StandardStream;
+import coterie.cli.command.Subcommand;
+import coterie.cli.options.ClientOptions;
+import coterie.http.admin.BackupSource;
+import coterie.http.document.ClusterDocument;
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import coterie.server.BackupFile;
+import coterie.server.Restore;
+import coterie.storage.lmdb.RestoreTarget;
+import java.io.IOException;
+import java.nio.file.FileSystemException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Mixin;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+@Command(
+        name = "restore",
+        description = {
+            "Creates a node's data directory from a backup.",
+            "To restore one node of a running cluster, it first checks with every other member that"
+                    + " no deleted values would reappear."
+        },
+        footer = "coterie restore n2.zip --data n2 --url http://127.0.0.1:8101",
+        mixinStandardHelpOptions = true)
+public final class RestoreCommand implements Subcommand {
+
+    @Spec
+    @SuppressWarnings("NullAway.Init") // picocli sets it
+    private CommandSpec command;
+
+    @Mixin private final ClientOptions client = new ClientOptions();
+
+    @Parameters(
+            paramLabel = "FILE",
+            arity = "1..*",
+            description =
+                    "the node's backup; with --whole-cluster, the backups of all nodes, the same"
+                            + " list on each node; - reads one of them from standard input")
+    private List<Path> files = new ArrayList<>();
+
+    @Option(
+            names = "--data",
+            required = true,
+            paramLabel = "DIR",
+            description = "the data directory to create; it must be empty")
+    private Path data = Path.of("");
+
+    @Option(names = "--whole-cluster", description = "restore all nodes as a cluster with a new id")
+    private boolean isWhole;
+
+    @Option(
+            names = "--id",
+            paramLabel = "ID",
+            description = "with --whole-cluster: the node that this data directory is for")
+    private @Nullable String id;
+
+    @Override
+    public Integer call() throws IOException {
+        if (isWhole != (id != null) || (!isWhole && files.size() > 1)) {
+            throw new ParameterException(
+                    command.commandLine(),
+                    "give one FILE, or --whole-cluster and --id with the files of all nodes");
+        }
+        StandardStream.requireOneReader(command.commandLine());
+        StandardStream.requireDirectory(command.commandLine(), data);
+        Path copy = data.resolve(RestoreTarget.INPUT_NAME);
+        boolean readsInput = files.contains(StandardStream.NAME);
+        try {
+            if (readsInput) {
+                RestoreTarget.requireEmpty(data);
+            }
+            List<BackupFile> backups = new ArrayList<>();
+            for (Path file : StandardStream.spooled(files, copy)) {
+                backups.add(BackupFile.open(file));
+            }
+            System.out.println(
+                    id == null ? alone(backups.getFirst()) : withAll(backups, new NodeId(id)));
+            return 0;
+        } catch (FileSystemException e) {
+            throw e;
+        } catch (IOException | IllegalArgumentException e) {
+            throw new ProblemException(
+                    ("not-restored: " + e.getMessage()).replace(copy.toString(), "standard input"));
+        } finally {
+            if (readsInput && Files.exists(copy)) {
+                Files.delete(copy);
+            }
+        }
+    }
+
+    private String alone(BackupFile backup) throws IOException {
+        String node = backup.manifest().node();
+        ApiClient any = client.client();
+        SortedMap<String, String> members = any.members();
+        members.remove(node);
+        if (members.isEmpty()) {
+            throw new IOException(node + " is the only member: give --whole-cluster");
+        }
+        MemberClients clients = client.members(any);
+        Map<String, BackupSource.Horizon> horizons = new TreeMap<>();
+        for (Map.Entry<String, String> member : members.entrySet()) {
+            ApiClient.ApiResponse horizon =
+                    clients.connect(member.getKey(), member.getValue()).get("/v1/node/horizon");
+            horizons.put(member.getKey(), horizon.as(BackupSource.Horizon.class));
+        }
+        for (ClusterDocument.Member member : any.status().members()) {
+            // Only its absence keeps the others from forgetting more deletions before the directory
+            // is
+            // used.
+            if (member.id().equals(node) && member.reachable()) {
+                throw new IOException(
+                        node
+                                + " is running or stopped only recently: stop it, and wait until"
+                                + " 'status' shows it as unreachable");
+            }
+        }
+        Restore.alone(backup, horizons, data);
+        return data
+                + " is the data directory of "
+                + node
+                + "; after it starts, anti-entropy repair brings it up to date";
+    }
+
+    private String withAll(List<BackupFile> backups, NodeId node) throws IOException {
+        ClusterId cluster = Restore.withAll(backups, node, data);
+        Restore.warnings(backups)
+                .forEach(warning -> System.err.println("coterie: warning: " + warning));
+        return data + " is the data directory of " + node + " in the new cluster " + cluster;
+    }
+}

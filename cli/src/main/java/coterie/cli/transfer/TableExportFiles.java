@@ -1,0 +1,142 @@
+package coterie.cli.transfer;
+
+import com.fasterxml.jackson.core.JsonProcessingException;
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.MappingIterator;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.FileVisitOption;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.OptionalLong;
+import java.util.Set;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/** Finds the data files in a local copy of a DynamoDB export, and checks that it is complete. */
+final class TableExportFiles {
+
+    private static final String MANIFEST = "manifest-files.json";
+    private static final String SUMMARY = "manifest-summary.json";
+    private static final String SUFFIX = ".json.gz";
+
+    /** A file to import, with its number of items if a manifest gives it. */
+    record ItemFile(Path path, OptionalLong items) {}
+
+    private TableExportFiles() {}
+
+    /** The file itself, or the data files below a directory. */
+    static List<ItemFile> of(Path given) throws IOException {
+        if (!Files.isDirectory(given)) {
+            return List.of(itemFile(given, OptionalLong.empty()));
+        }
+        List<Path> all;
+        try (Stream<Path> walk = Files.walk(given, FileVisitOption.FOLLOW_LINKS)) {
+            all = walk.filter(Files::isRegularFile).sorted().toList();
+        } catch (UncheckedIOException e) {
+            throw new IOException(e.getMessage(), e);
+        }
+        List<Path> manifests = all.stream().filter(file -> file.endsWith(MANIFEST)).toList();
+        if (manifests.size() > 1) {
+            throw new IOException("it contains " + manifests.size() + " exports; name one of them");
+        }
+        List<Path> files = all.stream().filter(file -> file.toString().endsWith(SUFFIX)).toList();
+        if (files.isEmpty()) {
+            throw new IOException(
+                    "it has no *"
+                            + SUFFIX
+                            + " files of a full export in DynamoDB JSON;"
+                            + " to import uncompressed files or scans, name the files");
+        }
+        Path manifest = manifests.isEmpty() ? manifestBeside(given) : manifests.getFirst();
+        List<ItemFile> listed = listedIn(manifest);
+        requireWholeManifest(manifest, listed, files);
+        return listed;
+    }
+
+    /** Finds the manifest when only the export's directory of data files was named. */
+    private static Path manifestBeside(Path given) throws IOException {
+        Path directory = given.toRealPath();
+        Path manifest = directory.resolveSibling(MANIFEST);
+        if (!directory.endsWith("data") || !Files.isRegularFile(manifest)) {
+            throw new IOException(
+                    "it has no "
+                            + MANIFEST
+                            + ", so the export may be incomplete; download the manifest,"
+                            + " or name the data files to import them unchecked");
+        }
+        return manifest;
+    }
+
+    private static List<ItemFile> listedIn(Path manifest) throws IOException {
+        List<ItemFile> files = new ArrayList<>();
+        for (JsonNode entry : entries(manifest)) {
+            String key = entry.path("dataFileS3Key").asText();
+            Path file =
+                    manifest.resolveSibling("data")
+                            .resolve(key.substring(key.lastIndexOf('/') + 1));
+            if (!Files.isRegularFile(file)) {
+                throw new IOException(MANIFEST + " lists " + file + ", which is missing");
+            }
+            files.add(itemFile(file, itemCount(entry)));
+        }
+        return files;
+    }
+
+    /** Even a gzip file without items has a header. */
+    private static ItemFile itemFile(Path file, OptionalLong items) throws IOException {
+        if (file.toString().endsWith(".gz")
+                && Files.isRegularFile(file)
+                && Files.size(file) == 0
+                && !items.equals(OptionalLong.of(0))) {
+            throw new IOException(file + " is empty; download it again");
+        }
+        return new ItemFile(file, items);
+    }
+
+    /** A manifest that is truncated at the end of a line is still valid JSON. */
+    private static void requireWholeManifest(
+            Path manifest, List<ItemFile> listed, List<Path> present) throws IOException {
+        Path summary = manifest.resolveSibling(SUMMARY);
+        List<JsonNode> totals = Files.exists(summary) ? entries(summary) : List.of();
+        OptionalLong total = totals.isEmpty() ? OptionalLong.empty() : itemCount(totals.getFirst());
+        if (total.isPresent()) {
+            long items = listed.stream().mapToLong(file -> file.items().orElse(0)).sum();
+            if (items != total.getAsLong()) {
+                throw new IOException(
+                        "%s lists %s items, but %s counts %s; download both again"
+                                .formatted(MANIFEST, items, SUMMARY, total.getAsLong()));
+            }
+            return;
+        }
+        Set<Path> names =
+                listed.stream().map(file -> file.path().getFileName()).collect(Collectors.toSet());
+        for (Path file : present) {
+            if (!names.contains(file.getFileName()) && !Files.isHidden(file)) {
+                throw new IOException(
+                        MANIFEST
+                                + " does not list "
+                                + file
+                                + "; download the manifest again, or remove that file");
+            }
+        }
+    }
+
+    private static OptionalLong itemCount(JsonNode entry) {
+        return entry.has("itemCount")
+                ? OptionalLong.of(entry.path("itemCount").asLong())
+                : OptionalLong.empty();
+    }
+
+    private static List<JsonNode> entries(Path manifest) throws IOException {
+        try (MappingIterator<JsonNode> entries =
+                new JsonMapper().readerFor(JsonNode.class).readValues(manifest.toFile())) {
+            return entries.readAll();
+        } catch (JsonProcessingException e) {
+            throw new IOException(manifest + " is corrupt; download it again", e);
+        }
+    }
+}

@@ -1,0 +1,271 @@
+package coterie.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.json.JsonMapper;
+import com.fasterxml.jackson.databind.node.ArrayNode;
+import coterie.cli.api.DynamoClient;
+import coterie.cli.api.ProblemException;
+import coterie.cli.api.UnreachableException;
+import coterie.cli.records.JsonRecordReader;
+import coterie.cli.records.LookaheadReader;
+import coterie.cli.records.RecordReader;
+import coterie.http.edge.Json;
+import coterie.replication.shard.Backoff;
+import java.io.BufferedInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Queue;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionException;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.ThreadLocalRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.locks.LockSupport;
+import org.jspecify.annotations.Nullable;
+
+/** Writes the items of a DynamoDB export or scan to a table, in concurrent batches. */
+final class TableImport implements AutoCloseable {
+
+    /** Consecutive attempts that store nothing of a batch. */
+    static final int MAX_ATTEMPTS = 10;
+
+    static final Backoff BACKOFF =
+            new Backoff(Duration.ofMillis(50).toNanos(), Duration.ofSeconds(5).toNanos());
+
+    private static final int WRITERS = 8;
+    private static final int MAX_BATCH_ITEMS = 25;
+
+    /** Keeps a batch below the default body limit of common proxies. */
+    private static final int MAX_BATCH_BYTES = 512 * 1024;
+
+    private static final int PROGRESS_ITEMS = 10_000;
+
+    private static final String FORMATS =
+            "DynamoDB JSON: {\"Item\":{...}} as in a full export,"
+                    + " or {\"Items\":[...]} as from 'aws dynamodb scan --output json'";
+
+    private static final JsonMapper MAPPER = new JsonMapper();
+
+    private final DynamoClient client;
+    private final String table;
+    private final boolean mayContinue;
+    private final Backoff backoff;
+    private final ExecutorService writers = Executors.newFixedThreadPool(WRITERS);
+    private final Queue<CompletableFuture<Void>> inFlight = new ArrayDeque<>();
+    private final AtomicLong stored = new AtomicLong();
+    private final AtomicLong rejected = new AtomicLong();
+    private final List<String> incomplete = new ArrayList<>();
+    private boolean hasInput;
+    private boolean hasMorePages;
+
+    /** Fails unless the table exists. */
+    TableImport(DynamoClient client, String table, boolean mayContinue, Backoff backoff) {
+        this.client = client;
+        this.table = table;
+        this.mayContinue = mayContinue;
+        this.backoff = backoff;
+        client.call("DescribeTable", DynamoClient.object().put("TableName", table));
+    }
+
+    /** Returns when all items of the file are stored. */
+    void read(InputStream in, TableExportFiles.ItemFile file) throws IOException {
+        long before = stored.get() + rejected.get();
+        BufferedInputStream buffered = new BufferedInputStream(in);
+        buffered.mark(1);
+        hasInput |= buffered.read() >= 0 || file.items().isPresent();
+        buffered.reset();
+        read(buffered);
+        long items = stored.get() + rejected.get() - before;
+        long expected = file.items().orElse(items);
+        if (items != expected) {
+            incomplete.add(
+                    "%s has %s items, but the manifest lists %s; download it again"
+                            .formatted(file.path(), items, expected));
+        }
+    }
+
+    /** Fails if the files that were read are known to lack items. */
+    void requireComplete() {
+        if (!hasInput) {
+            incomplete.add("the input is empty; expected " + FORMATS);
+        }
+        if (hasMorePages) {
+            incomplete.add(
+                    "the scan has more pages, because its last one has a LastEvaluatedKey or NextToken;"
+                            + " give all pages in order, or scan without --max-items, --limit and --no-paginate");
+        }
+        if (!incomplete.isEmpty()) {
+            throw new ProblemException("incomplete: " + String.join("\n", incomplete));
+        }
+    }
+
+    private void pageEnded(Set<String> fields) {
+        hasMorePages = fields.contains("LastEvaluatedKey") || fields.contains("NextToken");
+    }
+
+    void read(InputStream in) throws IOException {
+        List<RecordReader.Found> batch = new ArrayList<>();
+        try {
+            JsonRecordReader records =
+                    new JsonRecordReader(
+                            new LookaheadReader(in),
+                            new JsonRecordReader.Envelope("Items", FORMATS, this::pageEnded));
+            long bytes = 0;
+            for (RecordReader.Found line = next(records); line != null; line = next(records)) {
+                if (batch.size() == MAX_BATCH_ITEMS
+                        || bytes + line.json().length > MAX_BATCH_BYTES) {
+                    submit(batch);
+                    bytes = 0;
+                }
+                batch.add(records.isInEnvelope() ? asExported(line) : line);
+                bytes += line.json().length;
+            }
+        } finally {
+            // The lines before an unreadable one are stored too.
+            submit(batch);
+            awaitAllBut(0);
+        }
+    }
+
+    private static RecordReader.Found asExported(RecordReader.Found item) {
+        String json = "{\"Item\":" + new String(item.json(), UTF_8) + "}";
+        return new RecordReader.Found(item.line(), json.getBytes(UTF_8));
+    }
+
+    boolean hasRejections() {
+        return rejected.get() > 0;
+    }
+
+    private RecordReader.@Nullable Found next(RecordReader records) throws IOException {
+        while (true) {
+            try {
+                return records.next();
+            } catch (ProblemException e) {
+                reject(e);
+                records.passOver();
+            }
+        }
+    }
+
+    private void submit(List<RecordReader.Found> batch) {
+        if (!batch.isEmpty()) {
+            List<RecordReader.Found> lines = List.copyOf(batch);
+            batch.clear();
+            awaitAllBut(WRITERS - 1);
+            inFlight.add(CompletableFuture.runAsync(() -> store(lines), writers));
+        }
+    }
+
+    /** Waits in order, so that the first bad line is the one reported. */
+    private void awaitAllBut(int batches) {
+        try {
+            while (inFlight.size() > batches) {
+                inFlight.remove().join();
+            }
+        } catch (CompletionException e) {
+            inFlight.clear();
+            throw e.getCause() instanceof RuntimeException cause ? cause : e;
+        }
+    }
+
+    private void store(List<RecordReader.Found> lines) {
+        try {
+            ArrayNode requests = DynamoClient.object().arrayNode();
+            lines.forEach(line -> requests.addObject().set("PutRequest", putRequest(line)));
+            write(requests);
+        } catch (ProblemException e) {
+            if (!String.valueOf(e.getMessage())
+                    .matches("(?s)(bad-line|Validation|Serialization|Request\\w*TooLarge).*")) {
+                throw e;
+            }
+            if (lines.size() == 1) {
+                reject(e.in(lines.getFirst().line()));
+            } else {
+                // One invalid item fails its whole batch, and the error does not say which.
+                lines.forEach(line -> store(List.of(line)));
+            }
+        }
+    }
+
+    private static JsonNode putRequest(RecordReader.Found line) {
+        JsonNode json;
+        try {
+            json = MAPPER.readTree(line.json());
+        } catch (IOException e) {
+            throw (ProblemException)
+                    new ProblemException("bad-line: " + Json.reason(e)).initCause(e);
+        }
+        if (json.size() != 1 || !json.has("Item")) {
+            throw new ProblemException("bad-line: expected " + FORMATS);
+        }
+        return json;
+    }
+
+    /** Puts are idempotent, so they are also retried after an unknown outcome. */
+    private void write(JsonNode requests) {
+        JsonNode left = requests;
+        int failures = 0;
+        while (true) {
+            RuntimeException failure;
+            try {
+                JsonNode request =
+                        DynamoClient.object()
+                                .set("RequestItems", DynamoClient.object().set(table, left));
+                JsonNode unprocessed =
+                        client.call("BatchWriteItem", request).path("UnprocessedItems").path(table);
+                count(left.size() - unprocessed.size());
+                if (unprocessed.isEmpty()) {
+                    return;
+                }
+                failures = unprocessed.size() < left.size() ? 0 : failures;
+                left = unprocessed;
+                failure =
+                        new ProblemException(
+                                "overloaded: " + left.size() + " items remained unprocessed");
+            } catch (ProblemException | UnreachableException e) {
+                if (e instanceof ProblemException problem && problem.isRejection()) {
+                    throw e;
+                }
+                failure = e;
+            }
+            if (++failures == MAX_ATTEMPTS) {
+                throw failure;
+            }
+            LockSupport.parkNanos(backoff.nanos(failures - 1, ThreadLocalRandom.current()));
+        }
+    }
+
+    private void count(int items) {
+        long total = stored.addAndGet(items);
+        if (total % PROGRESS_ITEMS < items) {
+            System.err.println("imported " + total + " so far");
+        }
+    }
+
+    private void reject(ProblemException problem) {
+        if (!mayContinue) {
+            throw problem;
+        }
+        rejected.incrementAndGet();
+        System.err.println("rejected " + problem.getMessage());
+    }
+
+    /** Waits for the writers, and prints the totals. */
+    @Override
+    public void close() {
+        writers.close();
+        System.err.println(
+                "imported "
+                        + stored
+                        + " items"
+                        + (hasRejections() ? ", rejected " + rejected : ""));
+    }
+}

@@ -1,0 +1,5 @@
+/** Commands that import, export, back up and restore data. */
+@NullMarked
+package coterie.cli.transfer;
+
+import org.jspecify.annotations.NullMarked;

@@ -1,0 +1,162 @@
+package coterie.cli.admin;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.ClusterHere;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.replication.transport.Authority;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.stream.Stream;
+import javax.net.ssl.SSLContext;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import software.amazon.awssdk.auth.credentials.AwsBasicCredentials;
+import software.amazon.awssdk.http.ContentStreamProvider;
+import software.amazon.awssdk.http.SdkHttpMethod;
+import software.amazon.awssdk.http.SdkHttpRequest;
+import software.amazon.awssdk.http.auth.aws.signer.AwsV4HttpSigner;
+
+/** Requests that the AWS SDK has signed, sent over TLS and HTTP/2. */
+@Tag("ci")
+class AccessKeysTest {
+
+    private static final String DESCRIBE = "DynamoDB_20120810.DescribeTable";
+    private static final String ORDERS = "{\"TableName\":\"orders\"}";
+    private static final String ACCEPTED = "ResourceNotFoundException";
+    private static final String REJECTED = "UnrecognizedClientException";
+
+    @TempDir private static Path directory;
+    @AutoClose private static ClusterHere cluster;
+    @AutoClose private static HttpClient http;
+
+    @BeforeAll
+    static void start() throws Exception {
+        Authority ca = Authority.named("nodes");
+        X509Bundle node = ca.sign("n1");
+        cluster =
+                new ClusterHere(
+                        directory,
+                        1,
+                        new SettingSources()
+                                .flag(Setting.TLS_CA, file("ca", ca.own().getCertificatePathPEM()))
+                                .flag(Setting.TLS_CERT, file("cert", node.getCertificatePathPEM()))
+                                .flag(Setting.TLS_KEY, file("key", node.getPrivateKeyPEM()))
+                                .flag(Setting.ROOT_TOKEN_FILE, file("root", "r".repeat(32)))
+                                .flag(Setting.DYNAMODB_KEY_FILE, file("master", "m".repeat(32))));
+        SSLContext tls = SSLContext.getInstance("TLS");
+        tls.init(null, ca.own().toTrustManagerFactory().getTrustManagers(), null);
+        http = HttpClient.newBuilder().sslContext(tls).build();
+        token("create ops --role=admin");
+    }
+
+    private static String file(String name, String text) throws IOException {
+        return Files.writeString(directory.resolve(name), text).toString();
+    }
+
+    private static String token(String arguments) {
+        Stream<Object> access =
+                Stream.of(
+                        "--ca", directory.resolve("ca"), "--token-file", directory.resolve("root"));
+        return cluster.run(
+                        0,
+                        Stream.concat(Stream.of(("token " + arguments).split(" ", -1)), access)
+                                .toArray())
+                .printed()
+                .strip();
+    }
+
+    private static JsonNode send(HttpRequest.Builder request) throws Exception {
+        HttpResponse<byte[]> response =
+                http.send(request.build(), HttpResponse.BodyHandlers.ofByteArray());
+        assertThat(response.version()).isEqualTo(HttpClient.Version.HTTP_2);
+        return ResponseJson.parse(response.body());
+    }
+
+    private static JsonNode accessKey(String token) throws Exception {
+        return send(
+                HttpRequest.newBuilder(URI.create(cluster.url(0) + "/v1/caller/access-key"))
+                        .header("Authorization", "Bearer " + token));
+    }
+
+    private static HttpRequest.Builder signed(JsonNode key) {
+        URI uri = URI.create(cluster.url(0) + "/");
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(uri).POST(HttpRequest.BodyPublishers.ofString(ORDERS));
+        SdkHttpRequest unsigned =
+                SdkHttpRequest.builder()
+                        .uri(uri)
+                        .method(SdkHttpMethod.POST)
+                        .putHeader("X-Amz-Target", DESCRIBE)
+                        .build();
+        AwsBasicCredentials identity =
+                AwsBasicCredentials.create(
+                        key.path("accessKeyId").asText(), key.path("secretAccessKey").asText());
+        AwsV4HttpSigner.create()
+                .sign(r ->
+                        r.identity(identity)
+                                .request(unsigned)
+                                .payload(ContentStreamProvider.fromUtf8String(ORDERS))
+                                .putProperty(AwsV4HttpSigner.SERVICE_SIGNING_NAME, "dynamodb")
+                                .putProperty(AwsV4HttpSigner.REGION_NAME, "anywhere"))
+                .request()
+                .forEachHeader((name, values) -> {
+                    if (!name.equals("Host")) {
+                        request.header(name, values.getFirst());
+                    }
+                });
+        return request;
+    }
+
+    private static String error(HttpRequest.Builder request) throws Exception {
+        return send(request).path("__type").asText().replaceFirst(".*#", "");
+    }
+
+    @Test
+    void aSignatureIsValidOnlyForItsBodyAndOperation() throws Exception {
+        JsonNode key = accessKey(token("create app --role=admin"));
+
+        assertThat(error(signed(key))).isEqualTo(ACCEPTED);
+        assertThat(
+                        error(
+                                signed(key)
+                                        .POST(
+                                                HttpRequest.BodyPublishers.ofString(
+                                                        ORDERS.replace("orders", "people")))))
+                .isEqualTo(REJECTED);
+        assertThat(
+                        error(
+                                signed(key)
+                                        .setHeader(
+                                                "X-Amz-Target",
+                                                DESCRIBE.replace("Describe", "Delete"))))
+                .isEqualTo(REJECTED);
+    }
+
+    @Test
+    void aKeyEndsWithItsTokenEvenIfTheNameIsReused() throws Exception {
+        JsonNode first = accessKey(token("create shop --role=read"));
+        JsonNode rotated = accessKey(token("rotate shop --keep-previous"));
+        assertThat(error(signed(first))).isEqualTo(ACCEPTED);
+        assertThat(error(signed(rotated))).isEqualTo(ACCEPTED);
+
+        token("revoke shop");
+        JsonNode reused = accessKey(token("create shop --role=read:other"));
+
+        assertThat(error(signed(first))).isEqualTo(REJECTED);
+        assertThat(error(signed(rotated))).isEqualTo(REJECTED);
+        assertThat(error(signed(reused))).isEqualTo("AccessDeniedException");
+    }
+}

@@ -1,0 +1,47 @@
+package coterie.cli.api;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.Key;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+
+class ApiResponseTest {
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    true  | {"bucket":"b","key":"k%25","detail":"reworded"}
+                    false | {"bucket":"c","key":"k%25"}
+                    false | {"bucket":"b","key":"other","detail":"'b/k%25'"}
+                    true  | {"detail":"there is no value under 'b/k%25'"}
+                    false | {"detail":"there is no value under 'b/other'"}
+                    false | <html>Not Found</html>
+                    """)
+    void anAbsentKeyIsRecognizedByFieldsOrByAnOldNodesDetail(boolean expected, String body) {
+        assertThat(response(404, body).isAbsenceOf(Key.of("b", "k%".getBytes(UTF_8))))
+                .isEqualTo(expected);
+    }
+
+    @ParameterizedTest
+    @CsvSource(
+            delimiter = '|',
+            textBlock =
+                    """
+                    true  | "message":"reworded","upgradePending":true
+                    true  | "message":"the DynamoDB API is available once the upgrade is final"
+                    false | "message":"the node is overloaded"
+                    """)
+    void aPendingUpgradeIsRecognizedByItsFieldOrByAnOldNodesMessage(
+            boolean expected, String fields) {
+        String body = "{\"__type\":\"InternalServerError\"," + fields + "}";
+        assertThat(ProblemException.of(response(500, body)).isUpgradePending()).isEqualTo(expected);
+    }
+
+    private static ApiClient.ApiResponse response(int status, String body) {
+        return new ApiClient.ApiResponse(status, null, null, null, null, body.getBytes(UTF_8));
+    }
+}

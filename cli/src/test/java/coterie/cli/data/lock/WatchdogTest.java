@@ -1,0 +1,44 @@
+package coterie.cli.data.lock;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+/** The wrapper can be killed or stopped before it has told the watchdog its command's id. */
+@Timeout(30)
+@EnabledOnOs(OS.LINUX)
+class WatchdogTest {
+
+    private static final int ENDED_BY_SIGKILL = 128 + 9;
+
+    @Test
+    void aStartingCommandIsKilledWhenTheWrapperEnds() throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("cat");
+        Process command;
+        try (Watchdog watchdog = Watchdog.start()) {
+            watchdog.expect(builder, Duration.ofHours(1));
+            command = builder.start();
+        }
+
+        assertThat(command.waitFor()).isEqualTo(ENDED_BY_SIGKILL);
+    }
+
+    @Test
+    void aStartingCommandIsKilledWhenTheWrapperIsSilentAndOtherCommandsAreNot() throws Exception {
+        ProcessBuilder builder = new ProcessBuilder("cat");
+        ProcessBuilder otherBuilder = new ProcessBuilder("cat");
+        try (Watchdog watchdog = Watchdog.start();
+                Watchdog otherWatchdog = Watchdog.start()) {
+            otherWatchdog.expect(otherBuilder, Duration.ofHours(1));
+            Process other = otherBuilder.start();
+            watchdog.expect(builder, Duration.ofSeconds(2));
+
+            assertThat(builder.start().waitFor()).isEqualTo(ENDED_BY_SIGKILL);
+            assertThat(other.isAlive()).isTrue();
+        }
+    }
+}

@@ -1,0 +1,383 @@
+package coterie.cli.endtoend.clients;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.Ended;
+import coterie.client.Batch;
+import coterie.client.BlockingCoterie;
+import coterie.client.BlockingStrongBucket;
+import coterie.client.Bucket;
+import coterie.client.Codec;
+import coterie.client.Coterie;
+import coterie.client.CoterieException;
+import coterie.client.Lock;
+import coterie.client.Options;
+import coterie.client.Replicas;
+import coterie.client.Request;
+import coterie.client.StrongBucket;
+import coterie.client.StrongKey;
+import coterie.client.Transaction;
+import coterie.client.TransactionScope;
+import coterie.client.Versioned;
+import coterie.config.SettingSources;
+import coterie.verify.Canary;
+import coterie.verify.VerificationResults;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.math.BigDecimal;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.function.Consumer;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** The Java client against real nodes. */
+class JavaClientTest {
+
+    @TempDir private static Path directory;
+    @AutoClose private static ClusterHere cluster;
+
+    @BeforeAll
+    static void start() throws Exception {
+        cluster = new ClusterHere(directory, 3, new SettingSources());
+    }
+
+    @Test
+    void siblingsAreMergedAndTheNextWriteReplacesThem() {
+        Bucket<BigDecimal> sums =
+                cluster.client().bucket("sums", Codec.json(BigDecimal.class), BigDecimal::add);
+        String key = "../ü 100%+/";
+        Versioned<BigDecimal> nothing = sums.get(key).join();
+        sums.add(key, new BigDecimal("0.10000000000000000001")).join();
+        sums.add(key, BigDecimal.ONE).join();
+        sums.delete(nothing).join();
+
+        Versioned<BigDecimal> written = sums.update(key, sum -> sum.orElseThrow().negate()).join();
+
+        assertThat(sums.get(key).join().value())
+                .contains(new BigDecimal("-1.10000000000000000001"));
+        assertThat(sums.keys("../ü 100%", null).join().keys()).containsExactly(key);
+        sums.delete(written).join();
+        assertThat(sums.get(key).join().value()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"application/json", "text/plain; charset=ISO-8859-1", "a/b"})
+    void siblingsKeepTheirBytesInEachForm(String type) {
+        Codec<String> codec = new Codec<>(type, Codec.TEXT.encoder(), Codec.TEXT.decoder());
+        Bucket<String> joined = cluster.client().bucket("forms", codec, String::concat);
+        String value = " [{\"ü\": 1.0}]\n";
+        joined.add(type, value).join();
+        joined.add(type, value).join();
+        assertThat(joined.get(type).join().value()).contains(value + value);
+    }
+
+    @Test
+    void concurrentUpdatesOfAStrongKeyAllCount() {
+        StrongBucket<Integer> counters =
+                cluster.client().strongBucket("counters", Codec.json(Integer.class));
+        Stream.generate(() -> counters.update("k", count -> count.orElse(0) + 1))
+                .limit(12)
+                .toList()
+                .forEach(CompletableFuture::join);
+        Versioned<Integer> read = counters.get("k").join();
+        assertThat(read.value()).contains(12);
+        counters.delete(read).join();
+        assertThatThrownBy(counters.put(read, 0)::join).hasMessageContaining("precondition-failed");
+    }
+
+    @Test
+    void aTransactionCommitsOnceAndALateHolderOfALockIsFenced() {
+        Coterie client = cluster.client();
+        StrongBucket<String> bank = client.strongBucket("bank", Codec.TEXT);
+        bank.put("100%", "coin").join();
+        List<Versioned<String>> seen = bank.snapshot("100%", "bob").join();
+        Transaction move =
+                client.transaction().delete(bank, seen.get(0)).put(bank, seen.get(1), "coin");
+
+        assertThat(move.commit().join()).isEqualTo(move.commit().join());
+        assertThat(bank.snapshot("100%", "bob").join())
+                .extracting(Versioned::value)
+                .containsExactly(Optional.empty(), Optional.of("coin"));
+        assertThatThrownBy(client.transaction().check(bank, seen.get(1)).commit()::join)
+                .hasMessageContaining("precondition-failed");
+
+        Lock first = client.lock("audit", "ann", Duration.ofMinutes(1)).join();
+        first.renew().join();
+        first.release().join();
+        client.lock("audit", "bob", Duration.ofMinutes(1))
+                .join()
+                .fenced()
+                .strongBucket("bank", Codec.TEXT)
+                .put("k", "new")
+                .join();
+        assertThatThrownBy(first.fenced().strongBucket("bank", Codec.TEXT).put("k", "old")::join)
+                .hasMessageContaining("fenced");
+        assertThat(
+                        cluster.run(
+                                        0,
+                                        "put",
+                                        "bank",
+                                        "k",
+                                        "old",
+                                        "--strong",
+                                        "--fence",
+                                        "audit=" + first.token())
+                                .err())
+                .contains("fenced");
+        assertThat(
+                        cluster.run(
+                                        0,
+                                        "get",
+                                        "bank",
+                                        "k",
+                                        "--strong",
+                                        "--fence",
+                                        "audit=" + first.token())
+                                .err())
+                .contains("fenced");
+    }
+
+    @Test
+    void aKeyThatIsReadInTheWrongKeySpacePointsToTheOther() {
+        cluster.run(0, "put", "only-strong", "k", "v", "--strong").printed();
+        cluster.run(0, "put", "only-ordinary", "k", "v").printed();
+
+        assertThat(cluster.run(0, "get", "only-strong", "k").err())
+                .contains("under /v1/strong or with --strong");
+        assertThat(cluster.run(0, "get", "only-ordinary", "k", "--strong").err())
+                .contains("under /v1/kv or without --strong");
+    }
+
+    @Test
+    void theExampleOfTheReadmeRunsAsJava17() throws Exception {
+        String readme = Files.readString(Path.of(System.getProperty("coterie.root"), "README.md"));
+        String example =
+                readme.replaceFirst("(?s).*?```java\n(.*?)```.*", "$1")
+                        .replaceAll("http://127.0.0.1:810\\d", cluster.url(0));
+        Path source = Files.writeString(directory.resolve("Example.java"), example);
+        Process java =
+                new ProcessBuilder(
+                                ProcessHandle.current().info().command().orElseThrow(),
+                                "-XX:TieredStopAtLevel=1",
+                                "-Xlog:disable",
+                                "-Xlog:all=error:stderr",
+                                "--source",
+                                "17",
+                                "-cp",
+                                System.getProperty("java.class.path"),
+                                source.toString())
+                        .redirectErrorStream(true)
+                        .start();
+        assertThat(java.getInputStream()).hasContent("Optional[42]");
+    }
+
+    @Test
+    void verifyFindsASoundClusterGoodAndLeavesNoKey() {
+        assertThat(
+                        cluster.run(0, "verify", "--duration", "3s")
+                                .printed()
+                                .lines()
+                                .filter(line -> line.startsWith("ok ")))
+                .hasSize(4);
+        assertThat(cluster.run(0, "keys", "coterie-verify", "--strong").printed()).isEmpty();
+        assertThat(cluster.run(0, "export", "coterie-verify").printed()).isEmpty();
+    }
+
+    @Test
+    void verifyFindsWhatWasTakenAwayBehindItsBack() {
+        Canary canary = new Canary(cluster.client(), "robbed", true);
+        canary.load(500, () -> canary.findings().checks() < 200);
+        List<String> keys = cluster.run(0, "keys", "robbed").printed().lines().toList();
+        keys.forEach(key -> cluster.run(0, "delete", "robbed", key, "--session").printed());
+        cluster.run(0, "keys", "robbed", "--strong")
+                .printed()
+                .lines()
+                .forEach(key -> cluster.run(0, "delete", "robbed", key, "--strong").printed());
+        cluster.run(0, "put", "robbed", keys.getFirst(), "[]", "--n", "1").printed();
+
+        VerificationResults findings = canary.conclude(Duration.ZERO);
+
+        assertThat(findings.areGood()).isFalse();
+        assertThat(findings.lines()).filteredOn(line -> line.startsWith("BROKEN")).hasSize(4);
+    }
+
+    @Test
+    void verifyVouchesForNothingWhereNoWriteSucceeds() {
+        Canary canary =
+                new Canary(cluster.client().with("Content-Encoding", "gzip"), "refused", true);
+        canary.load(500, () -> canary.findings().checks() < 50);
+        assertThat(canary.conclude(Duration.ZERO).lines())
+                .filteredOn(line -> line.startsWith("UNKNOWN"))
+                .hasSize(3);
+    }
+
+    @Test
+    void aBatchIsSplitAndItsKeysCanBeListedAndDeleted() {
+        Coterie client = cluster.client().with(Options.DEFAULT.session().w(Replicas.ALL));
+        Bucket<String> many = client.bucket("many", Codec.TEXT, String::concat);
+        Batch load = client.batch();
+        IntStream.range(0, 1_100)
+                .forEach(i -> load.add(many, (i % 2 == 0 ? "100% " : "odd") + i, "v" + i));
+        load.sendOrFail().join();
+
+        List<Batch.Result> read =
+                client.batch()
+                        .add(many, "odd1", "v1")
+                        .get(many, "odd1")
+                        .get(many, "none")
+                        .get(many, "")
+                        .send()
+                        .join();
+        assertThat(read.get(1).get(many).value()).contains("v1v1");
+        assertThat(read.get(3).failure()).get().extracting(CoterieException::status).isEqualTo(400);
+        client.batch()
+                .put(many, read.get(1).get(many), "one")
+                .delete(many, read.get(2).get(many))
+                .sendOrFail()
+                .join();
+        assertThat(many.blocking().get("odd1").value()).contains("one");
+
+        assertThat(many.blocking().keys("")).hasSize(1_100).isSorted();
+        assertThat(many.blocking().deleteByPrefix("100%")).isEqualTo(550);
+        assertThat(many.blocking().keys("")).hasSize(550).allMatch(key -> key.startsWith("odd"));
+        assertThatThrownBy(() -> many.deleteByPrefix(""))
+                .isInstanceOf(IllegalArgumentException.class);
+    }
+
+    @Test
+    @Tag("ci")
+    void concurrentTransfersAllSucceedEvenThroughASessionClient() {
+        Coterie client = cluster.client().with(Options.DEFAULT.session().r(2));
+        BlockingStrongBucket<Integer> bank =
+                client.blocking().strongBucket("transfers", Codec.json(Integer.class));
+        StrongKey<Integer> ada = bank.key("ada");
+        StrongKey<Integer> bob = bank.key("bob");
+        Consumer<TransactionScope> transfer =
+                tx -> {
+                    tx.put(ada, tx.get(ada).orElse(0) - 1);
+                    tx.put(bob, tx.get(bob).orElse(0) + 1);
+                };
+        try (ExecutorService threads = Executors.newFixedThreadPool(4)) {
+            IntStream.range(0, 40)
+                    .forEach(_ ->
+                            threads.execute(
+                                    () -> client.blocking().transact(List.of(ada, bob), transfer)));
+        }
+
+        assertThatThrownBy(() -> client.blocking().transact(List.of(ada), transfer))
+                .hasMessageContaining("transfers/bob is not among");
+        assertThat(bank.snapshot("ada", "bob"))
+                .extracting(one -> one.value().orElseThrow())
+                .containsExactly(-40, 40);
+        assertThat(bank.deleteAll()).isEqualTo(2);
+    }
+
+    @Test
+    @Tag("ci")
+    void aLockRenewsItselfWhileAnotherOwnerWaitsAndReportsItsLoss() {
+        Coterie client = cluster.client();
+        CompletableFuture<Lock> waiting;
+        CompletableFuture<CoterieException> loss = new CompletableFuture<>();
+        try (Lock first = client.lock("renewed").ttl(Duration.ofSeconds(3)).acquire().join()) {
+            waiting =
+                    client.lock("renewed")
+                            .ttl(Duration.ofSeconds(3))
+                            .waitUpTo(Duration.ofMinutes(2))
+                            .onLoss(loss::complete)
+                            .acquire();
+            assertThatThrownBy(() ->
+                            BlockingCoterie.await(
+                                    client.lock("renewed")
+                                            .waitUpTo(Duration.ofSeconds(4))
+                                            .acquire()))
+                    .isInstanceOf(CoterieException.class)
+                    .hasMessageStartingWith("locked");
+            assertThat(first.isHeld()).isTrue();
+        }
+        Lock second = waiting.join();
+        client.send(Request.of("DELETE", "/v1/locks/renewed?token=" + second.token()))
+                .join()
+                .successful();
+
+        assertThat(loss.join().code()).isEqualTo("lost");
+        assertThat(second.isHeld()).isFalse();
+    }
+
+    private Ended batch(String text) throws IOException {
+        return cluster.run(0, "batch", Files.writeString(directory.resolve("batch.json"), text));
+    }
+
+    @Test
+    void batchTakesLinesArraysAndTheApiDocumentAndNamesTheWrongLine() throws IOException {
+        String get = "{\"op\":\"get\",\r\n\"bucket\":\"b\",\"key\":\"absent\"}";
+        for (String form : List.of("{\"requests\":[\n%s,\n%s]}", "[\n%s,\n%s]", "\n%s\n\uFEFF%s")) {
+            assertThat(batch(form.formatted(get, get)).printed().lines()).hasSize(2);
+            assertThat(batch(form.formatted(get, "{\"op\":\"x\"}")).err()).contains("line 4");
+            assertThat(batch(form.formatted(get, "{\"json\":NaN}")).err())
+                    .contains("line 4", "NaN")
+                    .doesNotContain("Feature");
+        }
+        assertThat(batch("{\"requests\":[" + get + "],\"atomic\":true}").err())
+                .contains("'atomic'");
+        assertThat(batch("op,key\n").err()).contains("not JSON").doesNotContain("--key-field");
+        assertThat(batch("").err()).contains("has no request");
+    }
+
+    @Test
+    void dropAsksFirstAndThenDeletesBothKindsOfKeysAndTheProperties() throws Exception {
+        Path requests =
+                Files.writeString(
+                        directory.resolve("requests.jsonl"),
+                        """
+                        {"op":"put","bucket":"dropped","key":"a1","text":"v"}
+                        {"op":"put","bucket":"dropped","key":"b1","text":"v"}
+                        {"op":"get","bucket":"dropped","key":"none"}
+                        """);
+        assertThat(cluster.run(0, "batch", requests).printed().lines()).hasSize(3);
+        cluster.run(0, "put", "dropped", "s", "v", "--strong").printed();
+        cluster.api(0)
+                .request("PUT", "/v1/buckets/dropped", Map.of(), "{\"w\":3}".getBytes(UTF_8))
+                .successful();
+        InputStream in = System.in;
+        try {
+            System.setIn(new ByteArrayInputStream("n\n".getBytes(UTF_8)));
+            assertThat(cluster.run(0, "drop", "dropped").err()).contains("cancelled");
+            System.setIn(new ByteArrayInputStream("y\n".getBytes(UTF_8)));
+            assertThat(cluster.run(0, "drop", "dropped", "--prefix", "a").printed())
+                    .contains("1 ordinary, 0 strong");
+        } finally {
+            System.setIn(in);
+        }
+        assertThat(cluster.run(0, "drop", "dropped", "--prefix", "", "--yes").status())
+                .isEqualTo(2);
+        assertThat(cluster.api(0).properties("dropped").path("w").asText()).isEqualTo("3");
+
+        assertThat(cluster.run(0, "drop", "dropped", "--yes").printed())
+                .contains("1 ordinary, 1 strong");
+
+        assertThat(cluster.api(0).properties("dropped").path("w").asText()).isEqualTo("quorum");
+        assertThat(cluster.run(0, "export", "dropped").printed()).isEmpty();
+        Ended failed = cluster.run(0, "batch", requests, "--w", "9");
+        assertThat(failed.status()).isEqualTo(1);
+        assertThat(failed.err()).contains("2 of 3 requests");
+    }
+}

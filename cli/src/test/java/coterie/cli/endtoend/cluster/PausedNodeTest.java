@@ -1,0 +1,60 @@
+package coterie.cli.endtoend.cluster;
+
+import static coterie.cli.testkit.PartitionableCluster.await;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.testkit.PartitionableCluster;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Path;
+import java.util.Map;
+import java.util.Objects;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * One of five nodes is paused, and its connections stay open. A write that was forwarded to it
+ * would fail however long its timeout is, so the test counts successful writes. {@code
+ * SilentNodeTest} checks their latency in virtual time.
+ */
+@Timeout(600)
+@Tag("ci")
+class PausedNodeTest {
+
+    private static final int NODES = 5;
+    private static final int WRITES = 100;
+
+    private static final String TIMEOUT_MILLIS = "60000";
+
+    @TempDir private Path directory;
+
+    private static int write(PartitionableCluster cluster, int node, int key) {
+        return cluster.client(node)
+                .request(
+                        "PUT",
+                        "/v1/kv/b/k" + key,
+                        Map.of("Coterie-Timeout-Ms", TIMEOUT_MILLIS),
+                        "v".getBytes(StandardCharsets.UTF_8))
+                .status();
+    }
+
+    @Test
+    void writesThroughTheOthersGoOn() {
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, NODES).startAll()) {
+            for (int node = 0; node < NODES - 1; node++) {
+                int each = node;
+                await("it reaches the last", () -> cluster.reaches(each, NODES - 1));
+                await("it writes", () -> write(cluster, each, each) == 204);
+            }
+
+            Objects.requireNonNull(cluster.process(NODES - 1)).pause();
+
+            for (int key = 0; key < WRITES; key++) {
+                assertThat(write(cluster, key % (NODES - 1), key))
+                        .as("write %d", key)
+                        .isEqualTo(204);
+            }
+        }
+    }
+}

@@ -1,0 +1,111 @@
+package coterie.cli.endtoend.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.testkit.Browser;
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** An operator adds a standby and replaces a dead node with nothing but the console. */
+@Tag("ci")
+class ConsoleChangeTest {
+
+    @ParameterizedTest
+    @EnumSource
+    void aDeadNodeIsReplaced(Browser.Hands hands, @TempDir Path directory) throws Exception {
+        try (Browser browser = new Browser();
+                ClusterHere cluster =
+                        new ClusterHere(
+                                directory,
+                                3,
+                                new SettingSources().flag(Setting.RING_LEASE, "3s"))) {
+            cluster.run(0, "put", "carts", "ann", "tea", "--w", "all").printed();
+            browser.use(hands);
+            browser.open(cluster.url(0));
+            browser.press("Change");
+            try (NodeUnderTest standby = join(browser, directory)) {
+                assertThat(standby.line()).startsWith("ready");
+                browser.sees("n4 standby");
+                cluster.kill(1);
+                browser.sees("Degraded.*n2 active, unreachable");
+
+                beginAndCancelWhatWaitsForTheDead(browser);
+
+                browser.press("Replace n2");
+                browser.press("Show the plan");
+                browser.sees("8 replicas will be copied");
+                assertThat(cluster.run(0, "status").printed()).doesNotContain("under way");
+                browser.inspect("plan");
+                browser.press("Begin the change");
+                browser.sees("Safe 3 members.*n4 active");
+                assertThat(cluster.run(0, "get", "carts", "ann", "--replica", "n4").printed())
+                        .isEqualTo("tea");
+            }
+            assertThat(browser.complaints()).isEmpty();
+        }
+    }
+
+    @Test
+    void aButtonKeepsTheFocusWhileLinesAndRowsAboveItComeAndGo(@TempDir Path directory)
+            throws Exception {
+        String script =
+                """
+                const from = (file) => import(new URL(file, document.querySelector("script[src]").src));
+                return Promise.all([from("dom.js"), from("progress.js")]).then(([dom, { progressCard }]) => {
+                  const place = document.body.appendChild(dom.h("div"));
+                  const button = (text) => dom.h("button", {}, text);
+                  const card = (waitsFor) => progressCard({ kind: "set", member: "n4", waitsFor }, button("Stop"));
+                  const table = (...ids) => dom.table("Members", [], ids.map((id) => [id, button(`Leave ${id}`)]));
+                  const focusAfter = (first, ...later) => {
+                    dom.show(place, first);
+                    place.querySelector("button").focus();
+                    later.forEach((content) => dom.show(place, content));
+                    return document.activeElement === document.body ? "lost" : document.activeElement.textContent;
+                  };
+                  return [
+                    focusAfter(card([]), card([{ member: "n2", to: "copy", silentSeconds: 1 }]), card([])),
+                    focusAfter(table("n2"), table("n1", "n2", "n3"), table("n2", "n3")),
+                    focusAfter(table("n2", "n3"), table("n3")),
+                  ].join(", ");
+                });
+                """;
+        try (Browser browser = new Browser();
+                ClusterHere cluster = new ClusterHere(directory, 1, new SettingSources())) {
+            browser.open(cluster.url(0));
+
+            assertThat(browser.run(script)).isEqualTo("Stop, Leave n2, lost");
+        }
+    }
+
+    /** Runs the command that the page gives. */
+    private static NodeUnderTest join(Browser browser, Path directory) {
+        List<Integer> ports = NodeUnderTest.freePorts(2);
+        browser.type("HTTP address", "127.0.0.1:" + ports.get(0));
+        browser.type("Peer address", "127.0.0.1:" + ports.get(1));
+        browser.press("Copy the command");
+        browser.sees("Copied|Selected");
+        String command =
+                browser.text("pre").replace("./coterie ", "").replace("data/", directory + "/");
+        return NodeUnderTest.start(directory, (command + " --ring.lease 3s").split(" ", -1));
+    }
+
+    private static void beginAndCancelWhatWaitsForTheDead(Browser browser) throws IOException {
+        browser.press("Weight and zone n4");
+        browser.type("Weight", "1");
+        browser.press("Show the plan");
+        browser.press("Begin the change");
+        browser.sees("In progress: set n4.*Waiting for n2 to (copy|compare)");
+        browser.inspect("change");
+        browser.press("Cancel the change");
+    }
+}

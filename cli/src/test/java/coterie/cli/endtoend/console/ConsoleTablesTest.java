@@ -1,0 +1,71 @@
+package coterie.cli.endtoend.console;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.DynamoClient;
+import coterie.cli.testkit.Browser;
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.TestTables;
+import coterie.config.SettingSources;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+@Tag("ci")
+class ConsoleTablesTest {
+
+    private static final String ITEM =
+            """
+            {"TableName":"orders","Item":{"p":{"N":"99"},"note":{"S":"<b>fragile</b>"},
+             "lines":{"L":[{"M":{"article":{"N":"12345678901234567890"}}}]}}}
+            """;
+
+    @Test
+    void aTokenShowsItsTablesAndTheirItems(@TempDir Path directory) throws Exception {
+        try (Browser browser = new Browser();
+                ClusterHere cluster =
+                        new ClusterHere(directory, 3, new SettingSources()).withOwnId()) {
+            TestTables.create(cluster.api(0), "orders", 26);
+            TestTables.create(cluster.api(0), "offers", 0);
+            TestTables.create(cluster.api(0), "salaries", 0);
+            new DynamoClient(cluster.api(0)).call("PutItem", ITEM);
+            Path admin =
+                    Files.writeString(
+                            directory.resolve("token"),
+                            cluster.run(0, "token", "create", "ops", "--role=admin").printed());
+            String token =
+                    cluster.run(
+                                    0,
+                                    "token",
+                                    "create",
+                                    "shop",
+                                    "--role=read:o*",
+                                    "--token-file",
+                                    admin)
+                            .printed();
+            browser.open(cluster.url(0) + "/#tables");
+            browser.type("Token", token.strip());
+            browser.press("Sign in");
+            browser.sees("0 items");
+            assertThat(browser.text()).doesNotContain("salaries");
+
+            browser.press("orders");
+            browser.sees("by-g global index.*25 items so far");
+            browser.press("More items");
+            browser.sees("27 items\\.");
+            browser.type("Partition key", "no number");
+            browser.press("Find");
+            browser.sees("400: ");
+            browser.type("Partition key", "99");
+            browser.press("Find");
+            browser.sees("article: 12345678901234567890.*<b>fragile</b>.* 1 item\\.");
+            browser.press("Show item 1");
+
+            browser.sees("\"N\": \"99\"");
+            browser.inspect("tables");
+            assertThat(browser.complaints()).isEmpty();
+        }
+    }
+}

@@ -1,0 +1,170 @@
+package coterie.cli.endtoend.features;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.testkit.ClusterHere;
+import coterie.client.BlockingBucket;
+import coterie.client.BlockingStrongBucket;
+import coterie.client.Codec;
+import coterie.client.Coterie;
+import coterie.client.Range;
+import coterie.client.RangePage;
+import coterie.client.Versioned;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.function.Function;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Collections on real nodes, through the Java client and the commands. */
+@Timeout(120)
+@Tag("ci")
+class CollectionsEndToEndTest {
+
+    private static final List<String> KEYS = List.of("ann/1", "ann/100%", "ann/a+b c", "ann/é");
+
+    @TempDir private Path dir;
+
+    @Test
+    void clientsReadRangesInBothDirections() throws Exception {
+        try (ClusterHere cluster =
+                        new ClusterHere(
+                                        dir.resolve("data"),
+                                        3,
+                                        new SettingSources().flag(Setting.LIMITS_LISTING_KEYS, "3"))
+                                .withOwnId();
+                Coterie client = cluster.client()) {
+            BlockingBucket<String> ordinary =
+                    client.bucket("orders@", Codec.TEXT, String::concat).blocking();
+            BlockingStrongBucket<String> strong =
+                    client.strongBucket("orders@", Codec.TEXT).blocking();
+            for (String key : Stream.concat(KEYS.stream(), Stream.of("ann", "anna/1")).toList()) {
+                strong.put(key, key);
+                ordinary.add(key, key);
+            }
+            checkRanges(ordinary::range);
+            checkRanges(strong::range);
+            assertThat(strong.keys("ann/")).isEqualTo(KEYS);
+
+            Range other = Range.prefix("anna/");
+            ordinary.delete(ordinary.range(other).entries().getFirst());
+            strong.delete(strong.range(other).entries().getFirst());
+            assertThat(all(ordinary::range, other)).isEmpty();
+            assertThat(all(strong::range, other)).isEmpty();
+
+            var maps = client.maps("maps@").blocking();
+            maps.update("anna/m", map -> map.increment("visits", 2));
+            assertThat(maps.range(other).entries().getFirst().value()).contains(maps.get("anna/m"));
+            checkCommands(cluster);
+        }
+    }
+
+    private static void checkRanges(Function<Range, RangePage<String>> bucket) {
+        Range ann = Range.prefix("ann/").limit(1);
+        assertThat(all(bucket, ann)).isEqualTo(KEYS);
+        assertThat(all(bucket, ann.reverse())).isEqualTo(KEYS.reversed());
+        assertThat(all(bucket, ann.from(KEYS.get(1)).before(KEYS.get(3))))
+                .isEqualTo(KEYS.subList(1, 3));
+        assertThat(all(bucket, ann.after(KEYS.get(1)).reverse()))
+                .isEqualTo(KEYS.subList(2, 4).reversed());
+        assertThat(all(bucket, ann.from("ann/z").before("ann/a"))).isEmpty();
+        assertThat(
+                        IntStream.range(0, 8)
+                                .map(partition -> all(bucket, Range.partition(partition)).size())
+                                .sum())
+                .isEqualTo(6);
+    }
+
+    private static List<String> all(Function<Range, RangePage<String>> bucket, Range range) {
+        List<String> keys = new ArrayList<>();
+        for (Range rest = range; rest != null; ) {
+            RangePage<String> page = bucket.apply(rest);
+            for (Versioned<String> entry : page.entries()) {
+                assertThat(entry.value()).contains(entry.key());
+                keys.add(entry.key());
+            }
+            rest = page.next();
+        }
+        return keys;
+    }
+
+    private void checkCommands(ClusterHere cluster) {
+        cluster.run(0, "put", "orders@", "ann/0", "[1.10,\n2]", "--json", "--strong").printed();
+        String printed =
+                cluster.run(
+                                1,
+                                "keys",
+                                "orders@",
+                                "--strong",
+                                "--prefix",
+                                "ann/",
+                                "--values",
+                                "--reverse")
+                        .printed();
+        assertThat(printed).hasLineCount(5).endsWith("\"json\":[1.10, 2]}\n");
+        assertThat(cluster.run(1, "keys", "orders@", "--reverse").err())
+                .contains("requires --values");
+
+        cluster.run(0, "export-all", dir.resolve("export")).printed();
+        cluster.api(0)
+                .request("DELETE", "/v1/strong/orders@?prefix=ann/", Map.of(), null)
+                .successful();
+        cluster.run(0, "import-all", dir.resolve("export")).printed();
+        assertThat(
+                        cluster.run(
+                                        2,
+                                        "keys",
+                                        "orders@",
+                                        "--strong",
+                                        "--prefix",
+                                        "ann/",
+                                        "--values")
+                                .printed())
+                .hasLineCount(5);
+    }
+
+    @Test
+    void collectionsWaitUntilTheUpgradeIsFinal() throws Exception {
+        String keys = "{'keys':[{'bucket':'b@','key':'c/k'%s}]}";
+        String[][] requests = {
+            {"GET", "kv/b@/c/k", ""},
+            {"GET", "kv/b@/c/k?replica=n1", ""},
+            {"PUT", "kv/b@/c/k", "v"},
+            {"PUT", "strong/b@/c/k", "v"},
+            {"GET", "kv/b@", ""},
+            {"GET", "strong/b@", ""},
+            {"GET", "kv/b?values=true&partition=0", ""},
+            {"GET", "strong/b?values=true&partition=0", ""},
+            {"POST", "snapshot", keys.formatted("")},
+            {"PUT", "transactions/t", keys.formatted(",'text':'v'")},
+            {"PUT", "buckets/b@", "{}"},
+            {"DELETE", "buckets/b@", ""},
+            {"PUT", "tokens/t", "{'roles':['admin','read:b@']}"}
+        };
+        try (ClusterHere cluster =
+                new ClusterHere(dir, 1, new SettingSources().flag(Setting.UPGRADE_HOLD, "true"))) {
+            ApiClient api = new ApiClient(Coterie.builder(cluster.url(0)).attempts(1).build());
+            for (String[] one : requests) {
+                var response =
+                        api.request(
+                                one[0],
+                                "/v1/" + one[1],
+                                Map.of(),
+                                one[2].replace('\'', '"').getBytes(UTF_8));
+                assertThat(new String(response.body(), UTF_8))
+                        .as(one[1])
+                        .contains("not-ready", "once the upgrade is final");
+            }
+        }
+    }
+}

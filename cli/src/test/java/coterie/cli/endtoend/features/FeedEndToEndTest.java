@@ -1,0 +1,164 @@
+package coterie.cli.endtoend.features;
+
+import static coterie.cli.testkit.PartitionableCluster.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.PartitionableCluster;
+import coterie.client.BlockingBucket;
+import coterie.client.BlockingStrongBucket;
+import coterie.client.ChangeOptions;
+import coterie.client.ChangePage;
+import coterie.client.Codec;
+import coterie.client.Coterie;
+import coterie.client.Versioned;
+import coterie.config.SettingSources;
+import coterie.verify.Canary;
+import coterie.verify.VerificationResults;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.Map;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Change feeds and watches through the Java client and the commands, on real nodes. */
+public class FeedEndToEndTest {
+    private static final ChangeOptions WAITING =
+            ChangeOptions.DEFAULT.waiting(Duration.ofSeconds(20));
+
+    @TempDir private Path directory;
+
+    public static int turnOn(ApiClient api, String bucket) {
+        return api.request(
+                        "PUT",
+                        "/v1/buckets/" + bucket,
+                        Map.of(),
+                        "{\"changes\":\"7d\"}".getBytes(UTF_8))
+                .status();
+    }
+
+    private static boolean hasFeed(ApiClient api) {
+        return api.properties("b").has("changes");
+    }
+
+    @Test
+    @Tag("ci")
+    void theClientAndTheCommandsFollowChanges() throws Exception {
+        try (ClusterHere cluster =
+                        new ClusterHere(directory.resolve("a"), 3, new SettingSources());
+                Coterie client = cluster.client()) {
+            BlockingBucket<String> bucket =
+                    client.bucket(
+                                    "b",
+                                    Codec.TEXT,
+                                    (one, other) ->
+                                            one.compareTo(other) < 0 ? one + other : other + one)
+                            .blocking();
+            bucket.add("a%+ b", "x");
+            bucket.add("a%+ b", "y");
+            await(
+                    "the feed is on",
+                    () ->
+                            turnOn(cluster.api(0), "b") == 200
+                                    && hasFeed(cluster.api(1))
+                                    && hasFeed(cluster.api(2)));
+            ChangePage<String> first = bucket.changes(ChangePage.START, WAITING);
+            assertThat(first.events()).containsExactly(bucket.get("a%+ b"));
+
+            Versioned<String> seen = bucket.get("k");
+            for (String next : Arrays.asList("created", null, "again")) {
+                CompletableFuture<Versioned<String>> watch = bucket.async().watch(seen);
+                await(
+                        "the watch waits",
+                        () ->
+                                IntStream.range(0, 3)
+                                        .anyMatch(node ->
+                                                new String(
+                                                                cluster.api(node)
+                                                                        .get("/metrics")
+                                                                        .body(),
+                                                                UTF_8)
+                                                        .contains("coterie_http_watchers 1")));
+                var _ = next == null ? bucket.delete(seen) : bucket.put(seen, next);
+                seen = watch.get(20, TimeUnit.SECONDS);
+                assertThat(seen.value()).isEqualTo(Optional.ofNullable(next));
+            }
+            assertThat(bucket.changes(first.cursor(), WAITING).events()).contains(seen);
+
+            BlockingStrongBucket<String> strong = client.strongBucket("b", Codec.TEXT).blocking();
+            Versioned<String> written = strong.put("k", "v");
+            assertThat(strong.changes(ChangePage.START, WAITING).events()).containsExactly(written);
+            strong.delete("k");
+            assertThat(strong.watch(written).value()).isEmpty();
+            assertThat(strong.watch(new Versioned<>("k", Optional.of("v"), "other")).value())
+                    .isEmpty();
+
+            assertThat(cluster.run(1, "changes", "b", "--prefix=k").printed())
+                    .contains("\"text\":\"again\"")
+                    .endsWith("\"caughtUp\":true}\n")
+                    .doesNotContain("\"x\"");
+            assertThat(cluster.run(2, "get", "b", "k", "--wait=100ms", "--changed").printed())
+                    .isEqualTo("again");
+            assertThat(cluster.run(0, "verify", "--changes", "--maps", "--duration=1s").printed())
+                    .contains("ok      a copy built from the change feed", "ok      maps count");
+            cluster.run(0, "drop", "coterie-verify", "--yes").printed();
+            cluster.run(0, "export-all", directory.resolve("export")).printed();
+            cluster.run(0, "drop", "b", "--yes").printed();
+            assertThat(cluster.api(0).get("/v1/changes/b").status()).isEqualTo(409);
+            cluster.run(0, "import-all", directory.resolve("export")).printed();
+            assertThat(cluster.run(0, "buckets").printed()).contains("CHANGES", "7d");
+            assertThat(cluster.run(0, "changes", "b", "--since=" + first.cursor()).err())
+                    .contains("cursor-expired");
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("processes")
+    void aCopyFromTheFeedEndsEqualToTheBucketAlthoughNodesAreKilled() {
+        try (PartitionableCluster cluster =
+                        new PartitionableCluster(directory, 3, "--partitions=8").startAll();
+                Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2))) {
+            await("the feed is on", () -> turnOn(cluster.client(0), "b") == 200);
+            Canary canary = new Canary(client, "b", true, true, true);
+            AtomicBoolean goesOn = new AtomicBoolean(true);
+            CompletableFuture<Void> load =
+                    CompletableFuture.runAsync(
+                            () -> canary.load(40, goesOn::get), Thread::startVirtualThread);
+            try {
+                for (int node = 0; node < 2; node++) {
+                    awaitChecks(canary);
+                    cluster.kill(node);
+                    awaitChecks(canary);
+                    cluster.start(node);
+                }
+                awaitChecks(canary);
+            } finally {
+                goesOn.set(false);
+            }
+            load.join();
+            for (int node = 0; node < 3; node++) {
+                cluster.client(node)
+                        .request("POST", "/v1/anti-entropy", Map.of(), null)
+                        .successful();
+            }
+            VerificationResults results = canary.conclude(Duration.ofSeconds(60));
+            assertThat(results.areGood()).as("%s", results.lines()).isTrue();
+            assertThat(results.lines()).anyMatch(line -> line.contains("change feed"));
+        }
+    }
+
+    private static void awaitChecks(Canary canary) {
+        long before = canary.findings().checks();
+        await("the load makes progress", () -> canary.findings().checks() > before + 50);
+    }
+}

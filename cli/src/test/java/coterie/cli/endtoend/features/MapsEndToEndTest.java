@@ -1,0 +1,385 @@
+package coterie.cli.endtoend.features;
+
+import static coterie.cli.testkit.PartitionableCluster.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.junit.jupiter.params.provider.Arguments.arguments;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.records.ObjectLine;
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.transfer.ImportedLine;
+import coterie.cli.transfer.MapImport;
+import coterie.client.Batch;
+import coterie.client.BlockingMapBucket;
+import coterie.client.Coterie;
+import coterie.client.MapBucket;
+import coterie.client.MapValue;
+import coterie.client.Versioned;
+import coterie.config.SettingSources;
+import coterie.http.keys.MapDocument;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Instant;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestInstance;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Maps through HTTP, batches, the Java client and the commands. */
+@Timeout(120)
+@TestInstance(TestInstance.Lifecycle.PER_CLASS)
+class MapsEndToEndTest {
+
+    private static final String HOME =
+            "{\"counters\":{\"visits\":1},\"sets\":{\"tags\":[\"new\"]},"
+                    + "\"registers\":{\"title\":\"Home\"},\"flags\":[\"public\"]}";
+
+    private Path directory;
+    private ClusterHere cluster;
+    private ApiClient api;
+    private Coterie client;
+
+    @BeforeAll
+    void start(@TempDir Path temporary) throws Exception {
+        directory = temporary;
+        cluster = new ClusterHere(directory.resolve("nodes"), 4, new SettingSources());
+        api = cluster.api(0);
+        client = cluster.client();
+        for (int node = 0; node < 4; node++) {
+            ApiClient one = cluster.api(node);
+            await(
+                    "maps are available",
+                    () ->
+                            one.request(
+                                                    "POST",
+                                                    "/v1/kv/first/k",
+                                                    Map.of("Coterie-Request-Id", "id"),
+                                                    "{\"increment\":{\"n\":1}}".getBytes(UTF_8))
+                                            .status()
+                                    == 204);
+        }
+    }
+
+    @AfterAll
+    void stop() {
+        client.close();
+        cluster.close();
+    }
+
+    private ApiClient.ApiResponse post(String key, String json) {
+        return api.request("POST", "/v1/kv/" + key, Map.of(), json.getBytes(UTF_8));
+    }
+
+    private static String text(ApiClient.ApiResponse response) {
+        return response.status() + " " + new String(response.body(), UTF_8);
+    }
+
+    private String get(String key) {
+        return text(api.get("/v1/kv/" + key));
+    }
+
+    @Test
+    void aMapIsOneValueUntilItsLastEntryIsRemoved() {
+        ApiClient.ApiResponse created =
+                post(
+                        "pages/home",
+                        "{\"increment\":{\"visits\":1},\"add\":{\"tags\":[\"new\"]},"
+                                + "\"assign\":{\"title\":\"Home\"},\"enable\":[\"public\"]}");
+        assertThat(created.status()).isEqualTo(204);
+        assertThat(created.context()).isNull();
+        assertThat(get("pages/home")).isEqualTo("200 " + HOME);
+        assertThat(api.get("/v1/kv/pages/home").contentType()).isEqualTo(MapDocument.CONTENT_TYPE);
+
+        post(
+                        "pages/home",
+                        "{\"assign\":{\"title\":{ \"a\":\n[1.10, 1e400] }},"
+                                + "\"clear\":[\"title\",\"visits\"],\"disable\":[\"public\",\"absent\"]}")
+                .successful();
+        assertThat(get("pages/home"))
+                .isEqualTo(
+                        "200 {\"sets\":{\"tags\":[\"new\"]},\"registers\":{\"title\":{\"a\":[1.10,1e400]}}}");
+        post("pages/home", "{\"remove\":{\"tags\":[\"new\"]}}").successful();
+        assertThat(get("pages/home")).startsWith("200 {\"registers\"");
+
+        post("pages/home", "{\"clear\":[\"title\"]}").successful();
+        assertThat(get("pages/home")).startsWith("404");
+    }
+
+    static Stream<Arguments> badUpdates() {
+        return Stream.of(
+                arguments("", "the update is empty"),
+                arguments("{\"add\":{}}", "the update is empty"),
+                arguments("[]", "must be a JSON object"),
+                arguments("{\"enable\":[\"a\"]} 1", "more follows"),
+                arguments("{\"enable\":[\"a\"", "not JSON"),
+                arguments("{\"assign\":{\"a\":[1", "not JSON"),
+                arguments("{\"enable\":[\"a\"],\"incr\":{}}", "'incr'"),
+                arguments("{\"enable\":[\"a\"],\"enable\":[]}", "'enable' twice"),
+                arguments("{\"increment\":{\"n\":1,\"n\":2}}", "'n' twice"),
+                arguments("{\"increment\":{\"n\":1.5}}", "the increment of 'n' is '1.5'"),
+                arguments("{\"increment\":{\"n\":9223372036854775808}}", "64-bit"),
+                arguments("{\"increment\":{\"\":1}}", "1 to 255"),
+                arguments("{\"clear\":[\"" + "é".repeat(128) + "\"]}", "256 bytes"),
+                arguments("{\"add\":{\"s\":\"x\"}}", "the set 's' is 'x'"),
+                arguments("{\"add\":{\"s\":[1]}}", "must be a string"),
+                arguments("{\"add\":{\"s\":[\"\\ud800\"]}}", "unpaired surrogate"),
+                arguments("{\"add\":{\"s\":[\"" + "x".repeat(1_025) + "\"]}}", "1025 bytes"));
+    }
+
+    @ParameterizedTest
+    @MethodSource("badUpdates")
+    void aBadUpdateIsNamedAndChangesNothing(String json, String detail) {
+        assertThat(text(post("bad/k", json))).startsWith("400").contains(detail);
+        assertThat(get("bad/k")).startsWith("404");
+    }
+
+    @Test
+    void mapsDoNotMixWithPlainValuesExpiryOrLastWriteWins() {
+        String update = "{\"enable\":[\"a\"]}";
+        api.request("PUT", "/v1/kv/mixed/plain", Map.of("Coterie-W", "all"), new byte[1])
+                .successful();
+        api.request("POST", "/v1/kv/mixed/map", Map.of("Coterie-W", "all"), update.getBytes(UTF_8))
+                .successful();
+        for (int node = 0; node < 4; node++) {
+            assertThat(
+                            text(
+                                    cluster.api(node)
+                                            .request(
+                                                    "PUT",
+                                                    "/v1/kv/mixed/map",
+                                                    Map.of(),
+                                                    new byte[1])))
+                    .startsWith("409")
+                    .contains("is a map");
+        }
+        assertThat(text(post("mixed/plain", update)))
+                .startsWith("409")
+                .contains("has a plain value");
+        assertThatThrownBy(() -> client.maps("mixed").blocking().get("plain"))
+                .hasMessageContaining("not a map");
+        Map<String, String> ttl = Map.of("Coterie-TTL", "1h");
+        assertThat(text(api.request("PATCH", "/v1/kv/mixed/map", ttl, null)))
+                .startsWith("409")
+                .contains("cannot expire");
+        assertThat(text(api.request("POST", "/v1/kv/mixed/map", ttl, update.getBytes(UTF_8))))
+                .startsWith("400")
+                .contains("Coterie-TTL");
+
+        post("mixed/map", "{\"enable\":[\"b\"]}").successful();
+        api.request(
+                        "PUT",
+                        "/v1/buckets/mixed",
+                        Map.of(),
+                        "{\"conflict\":\"last-write-wins\"}".getBytes(UTF_8))
+                .successful();
+        assertThat(text(post("mixed/map", update))).startsWith("409").contains("last-write-wins");
+        assertThat(get("mixed/map")).isEqualTo("200 {\"flags\":[\"a\",\"b\"]}");
+    }
+
+    @Test
+    void aFullMapIsNamedAndCanBeShrunk() {
+        BlockingMapBucket maps = client.with("Coterie-W", "all").maps("full").blocking();
+        maps.update(
+                "k",
+                map ->
+                        map.add(
+                                "s",
+                                IntStream.range(0, 10_000)
+                                        .mapToObj(Integer::toString)
+                                        .toArray(String[]::new)));
+
+        assertThat(text(post("full/k", "{\"add\":{\"s\":[\"more\"]}}")))
+                .startsWith("409")
+                .contains("too-many-siblings", "10000 entries");
+        maps.update("k", map -> map.add("s", "more").remove("s", "0", "1"));
+
+        assertThat(maps.get("k").set("s")).hasSize(9_999).contains("more");
+    }
+
+    @Test
+    void concurrentIncrementsAllCountAndARepeatedOneCountsOnce() {
+        MapBucket maps = client.maps("counts");
+        IntStream.range(0, 200)
+                .mapToObj(_ -> maps.update("k", map -> map.increment("n", 1)))
+                .toList()
+                .forEach(CompletableFuture::join);
+        for (int node = 0; node < 4; node++) {
+            cluster.run(
+                            node,
+                            "update",
+                            "counts",
+                            "k",
+                            "--increment",
+                            "n=-50",
+                            "--request-id",
+                            "once")
+                    .printed();
+        }
+
+        assertThat(maps.get("k").join().counter("n")).isEqualTo(150);
+    }
+
+    @Test
+    void aRemovalWithAContextKeepsALaterAddAndAWatchSeesIt() {
+        BlockingMapBucket carts = client.maps("carts").blocking();
+        carts.update("ann", cart -> cart.add("items", "tea", "milk").assign("due", Instant.EPOCH));
+        Versioned<MapValue> seen = carts.getVersioned("ann");
+        carts.update("ann", cart -> cart.add("items", "tea"));
+
+        carts.update("ann", cart -> cart.remove("items", "tea", "milk").seen(seen));
+
+        Versioned<MapValue> now = carts.watch(seen);
+        assertThat(now.value().orElseThrow().set("items")).containsExactly("tea");
+        assertThat(carts.get("ann").register("due", Instant.class)).contains(Instant.EPOCH);
+        assertThat(carts.keys("")).containsExactly("ann");
+        carts.delete(now);
+        assertThat(carts.get("ann")).isEqualTo(MapValue.EMPTY);
+    }
+
+    @Test
+    void aBatchUpdatesAndReadsMaps() {
+        MapBucket maps = client.maps("batched");
+        Batch batch =
+                client.batch()
+                        .update(maps, "k", map -> map.increment("n", 2).once())
+                        .update(maps, "k", map -> map.enable(""))
+                        .get(maps, "k");
+        batch.send().join();
+
+        List<Batch.Result> results = batch.send().join();
+
+        assertThat(results.get(0).failure()).isEmpty();
+        assertThat(results.get(1).failure().orElseThrow()).hasMessageContaining("1 to 255");
+        assertThat(results.get(2).get(maps).value().orElseThrow().counter("n")).isEqualTo(2);
+    }
+
+    @Test
+    void anExportReplacesMapsAndPlainValuesAndIsThenUnchanged() throws IOException {
+        cluster.run(
+                        0,
+                        "update",
+                        "from",
+                        "a",
+                        "--increment",
+                        "visits=1",
+                        "--add",
+                        "tags=new",
+                        "--assign",
+                        "title=Home",
+                        "--enable",
+                        "public")
+                .printed();
+        for (int i = 0; i < 3; i++) {
+            cluster.run(
+                            i,
+                            "update",
+                            "from",
+                            "b",
+                            "--increment",
+                            "n=" + Long.MIN_VALUE,
+                            "--assign",
+                            "r=[1.10, \"\uD83D\uDE00\"]")
+                    .printed();
+        }
+        cluster.run(0, "put", "from", "c", "plain").printed();
+        post("to/a", "{\"increment\":{\"visits\":7,\"other\":1}}").successful();
+        cluster.run(0, "put", "to", "b", "plain").printed();
+        post("to/c", "{\"enable\":[\"f\"]}").successful();
+        Path file =
+                Files.writeString(
+                        directory.resolve("maps.ndjson"),
+                        cluster.run(0, "export", "from").printed());
+
+        assertThat(cluster.run(1, "import", "to", file).err()).contains("3 stored");
+
+        assertThat(get("to/a")).isEqualTo("200 " + HOME);
+        assertThat(get("to/b")).isEqualTo(get("from/b")).contains("-27670116110564327424", "1.10");
+        assertThat(get("to/c")).isEqualTo("200 plain");
+        assertThat(cluster.run(2, "import", "to", file).err()).contains("3 unchanged");
+    }
+
+    @Test
+    void aRejectedImportKeepsTheValueOfTheOtherType() throws IOException {
+        post("source/k", "{\"add\":{\"tags\":[\"short\"]}}").successful();
+        String line = cluster.run(0, "export", "source").printed();
+        Path file =
+                Files.writeString(
+                        directory.resolve("rejected.ndjson"),
+                        line.replace("short", "x".repeat(1_025)));
+        cluster.run(0, "put", "kept", "k", "plain").printed();
+
+        assertThat(cluster.run(0, "import", "kept", file).err()).contains("bad-request");
+
+        assertThat(get("kept/k")).isEqualTo("200 plain");
+    }
+
+    @Test
+    void theCommandNamesBadOptions() {
+        assertThat(cluster.run(0, "update", "b", "k").err()).contains("nothing to update");
+        assertThat(cluster.run(0, "update", "b", "k", "--add", "tags").err())
+                .contains("--add 'tags'");
+        assertThat(cluster.run(0, "update", "b", "k", "--increment", "n=1.5").err())
+                .contains("'n=1.5'");
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"{\"ttl\":\"30d\"}", "{\"conflict\":\"last-write-wins\"}"})
+    void aMapIsImportedWhateverPropertiesItsBucketGotLater(String properties) throws IOException {
+        String bucket = "later" + properties.length();
+        post(bucket + "/k", "{\"increment\":{\"n\":5}}").successful();
+        api.request("PUT", "/v1/buckets/" + bucket, Map.of(), properties.getBytes(UTF_8))
+                .successful();
+        Path file =
+                Files.writeString(
+                        directory.resolve(bucket), cluster.run(0, "export", bucket).printed());
+        cluster.run(0, "delete", bucket, "k").printed();
+
+        for (int run = 0; run < 3; run++) {
+            cluster.run(0, "import", bucket, file).printed();
+            cluster.run(0, "update", bucket, "k", "--increment=n=1", "--force").printed();
+            assertThat(get(bucket + "/k")).isEqualTo("200 {\"counters\":{\"n\":6}}");
+        }
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"10", "27670116110564327424"})
+    void importsThatHaveAllReadAnAbsentKeyCountOnce(String total) {
+        String json = "{\"counters\":{\"n\":" + total + "}}";
+        ObjectLine.Restored map =
+                new ObjectLine.Restored(MapDocument.CONTENT_TYPE, json.getBytes(UTF_8), "", "");
+        for (int key = 0; key < 5; key++) {
+            String path = "/v1/kv/overlap/" + total + key;
+            IntStream.range(0, 4)
+                    .mapToObj(node ->
+                            new ImportedLine.Target(
+                                    cluster.api(node),
+                                    KeySpacePath.ORDINARY,
+                                    "overlap",
+                                    Map.of(),
+                                    Map.of()))
+                    .map(target ->
+                            CompletableFuture.runAsync(
+                                    () -> new MapImport(map).store(target, path, List.of(), null),
+                                    Thread::startVirtualThread))
+                    .toList()
+                    .forEach(CompletableFuture::join);
+
+            assertThat(text(api.get(path))).isEqualTo("200 " + json);
+        }
+    }
+}

@@ -1,0 +1,219 @@
+package coterie.cli.endtoend.network;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.endtoend.network.ReverseProxy.Setup;
+import coterie.cli.testkit.Browser;
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.PartitionableCluster;
+import coterie.client.Codec;
+import coterie.client.Coterie;
+import coterie.config.SettingSources;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.concurrent.FutureTask;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** A cluster behind real proxies, with their usual settings and with those of the manual. */
+@Tag("ci")
+@Timeout(120)
+class ProxiesTest {
+
+    private static final HttpClient HTTP = HttpClient.newHttpClient();
+
+    @TempDir private static Path directory;
+
+    private static ClusterHere cluster;
+
+    @BeforeAll
+    static void start() throws Exception {
+        cluster = new ClusterHere(directory.resolve("data"), 3, new SettingSources()).withOwnId();
+        for (int node = 0; node < 3; node++) {
+            ApiClient api = cluster.api(node);
+            PartitionableCluster.await(
+                    "there are strong keys", () -> api.get("/v1/strong/b/none").status() == 404);
+        }
+    }
+
+    @AfterAll
+    static void stop() {
+        cluster.close();
+    }
+
+    private static ReverseProxy proxy(Setup setup) throws IOException {
+        return new ReverseProxy(
+                setup, directory, List.of(cluster.url(0), cluster.url(1), cluster.url(2)));
+    }
+
+    private static HttpResponse<String> send(
+            String method, String url, String body, String... headers)
+            throws IOException, InterruptedException {
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(URI.create(url))
+                        .method(method, HttpRequest.BodyPublishers.ofString(body))
+                        .header("Content-Type", "text/plain");
+        for (String header : headers) {
+            String[] parts = header.split(": ", 2);
+            request.setHeader(parts[0], parts[1]);
+        }
+        return HTTP.send(request.build(), HttpResponse.BodyHandlers.ofString());
+    }
+
+    private static int status(String method, String url, String body, String... headers)
+            throws IOException, InterruptedException {
+        return send(method, url, body, headers).statusCode();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void valuesConditionsAndTransactionsPassThrough(Setup setup) throws Exception {
+        try (ReverseProxy proxy = proxy(setup)) {
+            String odd = "/v1/kv/" + setup + "/a//b%2F../c+d%20e";
+            assertThat(
+                            status(
+                                    "PUT",
+                                    proxy.url() + odd,
+                                    "odd",
+                                    "Forwarded: for=192.0.2.1",
+                                    "Via: 1.1 edge"))
+                    .isEqualTo(204);
+            assertThat(send("GET", cluster.url(0) + odd, "").body()).isEqualTo("odd");
+
+            String key = proxy.url() + "/v1/strong/" + setup + "/k";
+            assertThat(status("PUT", key, "x", "If-Match: *")).isEqualTo(412);
+            assertThat(status("PUT", key, "x".repeat(4_000))).isEqualTo(204);
+            HttpResponse<String> read = send("GET", key, "", "Accept-Encoding: gzip");
+            String tag = read.headers().firstValue("ETag").orElseThrow();
+            String version = read.headers().firstValue("Coterie-Version").orElseThrow();
+            assertThat(tag)
+                    .isEqualTo(
+                            (setup == Setup.DOCUMENTED_HAPROXY ? "\"" : "W/\"") + version + "\"");
+            Coterie client = Coterie.of(proxy.url()).with("Accept-Encoding", "gzip");
+            assertThat(client.strongBucket(setup.name(), Codec.BYTES).get("k").join().version())
+                    .isEqualTo(version);
+            assertThat(status("PUT", key, "y", "If-Match: " + tag)).isEqualTo(204);
+            assertThat(status("PUT", key, "z", "If-Match: " + tag)).isEqualTo(412);
+            assertThat(status("PUT", key, "z", "If-Match: *")).isEqualTo(204);
+            for (int attempt = 0; attempt < 3; attempt++) {
+                assertThat(status("DELETE", key, "", "If-Match: *", "Coterie-Request-Id: once"))
+                        .isEqualTo(204);
+            }
+            assertThat(status("DELETE", key, "", "If-Match: *")).isEqualTo(412);
+
+            String transaction = "{\"keys\":[{\"bucket\":\"b\",\"key\":\"t\",\"text\":\"x\"}]}";
+            assertThat(status("PUT", proxy.url() + "/v1/transactions/" + setup, transaction))
+                    .isEqualTo(200);
+            Ended.of("backup", directory.resolve(setup + ".zip").toString(), "--url", proxy.url())
+                    .printed();
+        }
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"DOCUMENTED_NGINX", "DOCUMENTED_HAPROXY"})
+    void theDocumentedBuffersHoldTheLongestContext(Setup setup) throws Exception {
+        try (ReverseProxy proxy = proxy(setup)) {
+            String context = "Coterie-Context: " + "A".repeat(24_576);
+            assertThat(send("GET", proxy.url() + "/v1/kv/b/k", "", context).body())
+                    .contains("urn:coterie:problem");
+            assertThat(send("PUT", proxy.url() + "/v1/kv/b/k", "x".repeat((1 << 20) + 1)).body())
+                    .contains("value-too-large");
+        }
+    }
+
+    @ParameterizedTest
+    @CsvSource({"USUAL_NGINX, 412", "DOCUMENTED_NGINX, 204", "DOCUMENTED_HAPROXY, 502"})
+    void aStoredWriteWhoseResponseIsLostNeverGets412WithTheDocumentedSettings(
+            Setup setup, int status) throws Exception {
+        try (ServerSocket lossy = new ServerSocket(0, 8, InetAddress.getLoopbackAddress())) {
+            FutureTask<Boolean> lost = new FutureTask<>(() -> loseResponseToPut(lossy));
+            Thread.startVirtualThread(lost);
+            List<String> urls =
+                    List.of("127.0.0.1:" + lossy.getLocalPort(), cluster.url(1), cluster.url(2));
+            try (ReverseProxy proxy = new ReverseProxy(setup, directory, urls)) {
+                String key = "/v1/strong/resent/" + setup;
+
+                assertThat(status("PUT", proxy.url() + key, "$", "If-None-Match: *"))
+                        .isEqualTo(status);
+
+                assertThat(lost.get()).isTrue();
+                assertThat(send("GET", cluster.url(1) + key, "").body()).isEqualTo("$");
+            }
+        }
+    }
+
+    /** Relays health checks, and closes the connection once a node has responded to a PUT. */
+    private static boolean loseResponseToPut(ServerSocket lossy) throws IOException {
+        while (true) {
+            try (Socket proxy = lossy.accept();
+                    Socket node =
+                            new Socket(
+                                    InetAddress.getLoopbackAddress(),
+                                    URI.create(cluster.url(0)).getPort())) {
+                StringBuilder request = new StringBuilder();
+                while (!request.toString().matches("(?s)GET .*\r\n\r\n|PUT .*\r\n\r\n\\$")) {
+                    int next = proxy.getInputStream().read();
+                    assertThat(next).isNotNegative();
+                    request.append((char) next);
+                }
+                node.getOutputStream().write(request.toString().getBytes(ISO_8859_1));
+                if (request.charAt(0) == 'P') {
+                    return node.getInputStream().read() >= 0;
+                }
+                proxy.getOutputStream().write(node.getInputStream().readAllBytes());
+            }
+        }
+    }
+
+    /** Browsers send no Fetch metadata to a name like {@code kv.test} over plain HTTP. */
+    @Test
+    void overPlainHttpTheConsoleWorksAndNoOtherOriginRunsAValue() throws Exception {
+        send("PUT", cluster.url(0) + "/v1/strong/accounts/ada", "1".repeat(100));
+        send(
+                "PUT",
+                cluster.url(0) + "/v1/kv/scripts/s",
+                "document.title = 'ran'",
+                "Content-Type: text/javascript");
+        try (ReverseProxy proxy = proxy(Setup.USUAL_NGINX);
+                Browser browser = new Browser()) {
+            String url = proxy.url().replace("127.0.0.1", "kv.test");
+            browser.open(url + "/#keys");
+            browser.press("accounts (strong)");
+            browser.press("ada");
+            browser.type("New value", "90");
+            browser.press("Write");
+            browser.sees("Written");
+            assertThat(send("GET", cluster.url(0) + "/v1/strong/accounts/ada", "").body())
+                    .isEqualTo("90");
+
+            String load =
+                    """
+                    const script = Object.assign(document.createElement("script"), { src: arguments[0] });
+                    document.body.append(script);
+                    return new Promise((end) => (script.onload = script.onerror = (event) => end(event.type)));
+                    """;
+            browser.open(url + "/health/live");
+            assertThat(browser.run(load, url + "/v1/kv/scripts/s")).isEqualTo("load");
+            browser.open(url.replace("kv.test", "other.test") + "/health/live");
+            assertThat(browser.run(load, url + "/v1/kv/scripts/s")).isEqualTo("error");
+        }
+    }
+}

@@ -1,0 +1,285 @@
+package coterie.cli.endtoend.network;
+
+import static coterie.cli.testkit.PartitionableCluster.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.monitor.Scrape;
+import coterie.cli.testkit.ClusterHere;
+import coterie.cli.testkit.Ended;
+import coterie.client.Codec;
+import coterie.client.Coterie;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import coterie.replication.transport.Authority;
+import coterie.replication.transport.PeerAuthenticator;
+import coterie.ring.NodeId;
+import coterie.security.CertificateReloader;
+import coterie.security.Certificates;
+import io.netty.pkitesting.X509Bundle;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.Socket;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.security.cert.Certificate;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import java.util.function.DoublePredicate;
+import java.util.function.Function;
+import javax.net.ssl.SSLContext;
+import javax.net.ssl.SSLSocket;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A cluster with TLS on both ports, as its operator and its clients meet it. */
+@Tag("ci")
+class TlsTest {
+
+    private static final String HELD_BYTES = "coterie_http_held_bytes";
+
+    @TempDir private Path directory;
+    private final Authority nodes = Authority.named("nodes");
+    private final Authority clients = Authority.named("clients");
+
+    TlsTest() throws Exception {}
+
+    private String file(String name) {
+        return directory.resolve(name).toString();
+    }
+
+    private void write(String name, X509Bundle bundle) throws IOException {
+        Files.writeString(directory.resolve(name + ".pem"), bundle.getCertificatePathPEM());
+        Files.writeString(directory.resolve(name + ".key"), bundle.getPrivateKeyPEM());
+    }
+
+    private SettingSources settings() throws Exception {
+        write("ca", nodes.own());
+        write("clients", clients.own());
+        write("node", nodes.sign("n1", "n2", "n3"));
+        return new SettingSources()
+                .flag(Setting.TLS_CERT, file("node.pem"))
+                .flag(Setting.TLS_KEY, file("node.key"))
+                .flag(Setting.TLS_CA, file("ca.pem"))
+                .flag(Setting.TLS_CLIENT_CA, file("clients.pem"));
+    }
+
+    private SSLContext trusting() throws Exception {
+        SSLContext context = SSLContext.getInstance("TLS");
+        context.init(null, nodes.own().toTrustManagerFactory().getTrustManagers(), null);
+        return context;
+    }
+
+    private Certificate shown(String url, String protocol) {
+        try (SSLSocket socket =
+                (SSLSocket)
+                        trusting()
+                                .getSocketFactory()
+                                .createSocket("127.0.0.1", URI.create(url).getPort())) {
+            socket.setEnabledProtocols(new String[] {protocol});
+            socket.startHandshake();
+            return socket.getSession().getPeerCertificates()[0];
+        } catch (Exception e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    @Test
+    void tokensAndCertificatesHaveTheirRolesOnAllNodesAlsoAfterARenewalAndARestart()
+            throws Exception {
+        try (ClusterHere cluster = new ClusterHere(directory, 3, settings())) {
+            String ca = "--ca=" + file("ca.pem");
+            assertThat(cluster.run(0, "status").err())
+                    .contains("unreachable", "not issued by a trusted CA", "--ca");
+            String token = cluster.run(0, "token", "create", "root", "--role=admin", ca).printed();
+            String root = "--token-file=" + Files.writeString(directory.resolve("token"), token);
+            cluster.run(
+                            0,
+                            "token",
+                            "create",
+                            "shop",
+                            "--certificate",
+                            "--role=write:carts",
+                            ca,
+                            root)
+                    .printed();
+            X509Bundle renewed = nodes.sign("n3", "n2", "n1");
+            write("node", renewed);
+            await(
+                    "the new certificate is shown",
+                    () -> shown(cluster.url(1), "TLSv1.3").equals(renewed.getCertificate()));
+            cluster.kill(2);
+            cluster.start(2);
+            Function<String, Ended> put =
+                    bucket ->
+                            cluster.run(
+                                    1,
+                                    "put",
+                                    bucket,
+                                    "k",
+                                    "v",
+                                    ca,
+                                    "--cert",
+                                    file("own.pem"),
+                                    "--cert-key",
+                                    file("own.key"));
+
+            write("own", clients.sign("root"));
+            assertThat(put.apply("carts").err())
+                    .as("a token's name")
+                    .contains("'root' has no role");
+            write("own", Authority.named("clients").sign("shop"));
+            assertThat(put.apply("carts").status()).as("another authority").isEqualTo(1);
+            write("own", clients.sign("shop"));
+            put.apply("carts").printed();
+            assertThat(put.apply("bank").err()).startsWith("forbidden");
+            assertThat(cluster.run(2, "status", ca).err()).startsWith("unauthorized");
+            assertThat(cluster.run(2, "token", "list", ca, root).printed())
+                    .contains("shop  certificate  write:carts");
+            Coterie client =
+                    Coterie.builder(cluster.url(2))
+                            .trust(directory.resolve("ca.pem"))
+                            .token(token)
+                            .build();
+            assertThat(client.bucket("carts", Codec.TEXT, String::concat).get("k").join().value())
+                    .contains("v");
+            assertThatThrownBy(() -> shown(cluster.url(1), "TLSv1.2"))
+                    .hasMessageContaining("protocol_version");
+            assertSpeaksHttp2(cluster.url(1), token.strip());
+
+            cluster.run(2, "token", "revoke", "shop", ca, root).printed();
+            await("n2 has heard of it", () -> put.apply("carts").err().startsWith("unauthorized"));
+        }
+    }
+
+    private void assertSpeaksHttp2(String url, String token) throws Exception {
+        try (HttpClient http = HttpClient.newBuilder().sslContext(trusting()).build()) {
+            HttpRequest.Builder request =
+                    HttpRequest.newBuilder(URI.create(url + "/v1/kv/b/large"))
+                            .timeout(Duration.ofSeconds(30))
+                            .header("Authorization", "Bearer " + token);
+            for (int bytes : List.of(1 << 20, 2 << 20)) {
+                assertThat(
+                                http.send(
+                                                request.PUT(
+                                                                HttpRequest.BodyPublishers
+                                                                        .ofByteArray(
+                                                                                new byte[bytes]))
+                                                        .build(),
+                                                HttpResponse.BodyHandlers.discarding())
+                                        .statusCode())
+                        .isEqualTo(bytes > 1 << 20 ? 413 : 204);
+            }
+            HttpResponse<byte[]> read =
+                    http.send(request.GET().build(), HttpResponse.BodyHandlers.ofByteArray());
+            assertThat(read.version()).isEqualTo(HttpClient.Version.HTTP_2);
+            assertThat(read.body()).hasSize(1 << 20);
+        }
+    }
+
+    private void awaitMetric(ClusterHere cluster, String name, DoublePredicate isRight)
+            throws Exception {
+        ApiClient client =
+                new ApiClient(
+                        ApiClient.builder(cluster.url(0))
+                                .trust(directory.resolve("ca.pem"))
+                                .build());
+        await(
+                name + " is right",
+                () ->
+                        isRight.test(
+                                Scrape.of(new String(client.get("/metrics").body(), UTF_8))
+                                        .sum(name, "")));
+    }
+
+    @Test
+    void anUnfinishedHandshakeCountsAsAHead() throws Exception {
+        try (ClusterHere cluster = new ClusterHere(directory, 1, settings());
+                Socket slow =
+                        new Socket(
+                                InetAddress.getLoopbackAddress(),
+                                URI.create(cluster.url(0)).getPort())) {
+            slow.getOutputStream().write(Crowd.unfinishedRecord());
+
+            awaitMetric(cluster, HELD_BYTES, value -> value > 16_000);
+            slow.shutdownOutput();
+            awaitMetric(cluster, HELD_BYTES, value -> value == 0);
+        }
+    }
+
+    @Test
+    void anUnfinishedHeadOfHttp2IsCutOffAndAFinishedOneHoldsNothing() throws Exception {
+        try (ClusterHere cluster =
+                        new ClusterHere(directory, 1, settings().flag(Setting.SLOW_TIMEOUT, "2s"));
+                HttpClient http = HttpClient.newBuilder().sslContext(trusting()).build();
+                Socket slow =
+                        new Socket(
+                                InetAddress.getLoopbackAddress(),
+                                URI.create(cluster.url(0)).getPort())) {
+            // The head takes two frames, and the body many.
+            HttpRequest large =
+                    HttpRequest.newBuilder(URI.create(cluster.url(0) + "/v1/kv/b/k"))
+                            .header("Padding", "~".repeat(20_000))
+                            .PUT(HttpRequest.BodyPublishers.ofByteArray(new byte[300_000]))
+                            .build();
+            assertThat(http.send(large, HttpResponse.BodyHandlers.discarding()).statusCode())
+                    .isEqualTo(204);
+
+            Crowd.secured(trusting(), "h2", Crowd.unfinishedHead()).begin(slow);
+
+            awaitMetric(cluster, "coterie_http_cut_off_total", value -> value == 1);
+            awaitMetric(cluster, HELD_BYTES, value -> value == 0);
+        }
+    }
+
+    @Test
+    void theOlderVersionMayBeAllowedAndPlainTextNever() throws Exception {
+        try (ClusterHere cluster =
+                new ClusterHere(directory, 1, settings().flag(Setting.TLS_MIN_VERSION, "1.2"))) {
+            assertThat(Ended.of("status", "--url", cluster.url(0).replace("https", "http")).err())
+                    .startsWith("unreachable");
+            assertThat(shown(cluster.url(0), "TLSv1.2"))
+                    .isEqualTo(shown(cluster.url(0), "TLSv1.3"));
+        }
+    }
+
+    @Test
+    void filesThatDoNotFitAreRejectedAtTheStartAndPassedOverLater() throws Exception {
+        Certificates.Source source =
+                Objects.requireNonNull(Settings.from(settings()).security().tls());
+        NodeId n1 = new NodeId("n1");
+        CertificateReloader renewal = new CertificateReloader(source, n1);
+        PeerAuthenticator.Tls before = renewal.forPeers();
+        Consumer<String> assertRejected =
+                why -> {
+                    assertThat(renewal.renew()).isFalse();
+                    assertThatThrownBy(() -> Certificates.read(source, n1))
+                            .hasMessageContaining(why);
+                };
+
+        Files.writeString(source.key(), nodes.sign("n1").getPrivateKeyPEM());
+        assertRejected.accept("not the key");
+        write("node", nodes.sign("n9"));
+        assertRejected.accept("must have n1");
+        write("node", clients.sign("n1"));
+        assertRejected.accept("signed by");
+        write("node", nodes.sign("n1"));
+        write("clients", nodes.own());
+        assertRejected.accept("could join");
+        assertThat(renewal.forPeers()).isSameAs(before);
+
+        write("clients", clients.own());
+        assertThat(renewal.renew()).isTrue();
+        assertThat(renewal.forPeers()).isNotSameAs(before);
+    }
+}

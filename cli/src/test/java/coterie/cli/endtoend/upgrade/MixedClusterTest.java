@@ -1,0 +1,417 @@
+package coterie.cli.endtoend.upgrade;
+
+import static coterie.cli.testkit.PartitionableCluster.await;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.linesOf;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.endtoend.features.FeedEndToEndTest;
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.Load;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.cli.testkit.PartitionableCluster;
+import coterie.cli.testkit.TestTables;
+import coterie.client.Coterie;
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.verify.Canary;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpResponse;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.function.ToIntFunction;
+import java.util.function.UnaryOperator;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Nodes of a released version and of this build in one cluster, as during a rolling upgrade. */
+@Tag("long")
+@Tag("upgrades")
+class MixedClusterTest {
+
+    private final HttpClient http = HttpClient.newHttpClient();
+    private final SortedMap<String, String> written = new TreeMap<>();
+
+    @TempDir private Path directory;
+
+    @Test
+    void version010IsUpgradedNodeByNodeAndCanBeRolledBackUntilTheUpgradeIsFinal() throws Exception {
+        String released = ReleasedBuild.classPath("0.1.0", "benchmarks/target/launcher/lib");
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
+            cluster.runs(0, released);
+            cluster.runs(1, released);
+            cluster.tells(2, "--upgrade.hold");
+            cluster.startAll();
+            try (Load load = load(cluster, false)) {
+                writeThroughAll(cluster, "together", 0, 1, 2);
+                assertNothingNewIsOn(cluster);
+                assertAllIsReadFromAll(cluster, 0, 1, 2);
+                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                await("n4 is active", () -> activeMembers(cluster, 2) == 4);
+                writeThroughAll(cluster, "joined", 0, 1, 2, 3);
+
+                restart(cluster, load, 0, null);
+                restart(cluster, load, 1, null);
+                assertNothingNewIsOn(cluster);
+                restart(cluster, load, 1, released);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+
+                cluster.tells(2);
+                restart(cluster, load, 2, null);
+                assertNothingNewIsOn(cluster);
+                restart(cluster, load, 1, null);
+                await(
+                        "there are strong keys",
+                        () -> cluster.client(1).get("/v1/strong/b/k").status() == 404);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                System.out.println(load.assertGood());
+            }
+            assertLockedOut(cluster, released, "newer than this program");
+        }
+    }
+
+    /** The load includes strong keys, which 0.2.0 has. */
+    @Test
+    void version020IsUpgradedNodeByNodeAndCanBeRolledBack() throws Exception {
+        String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, 3, 4, "--anti-entropy.interval=30s")) {
+            for (int node = 0; node < 3; node++) {
+                cluster.runs(node, released);
+            }
+            cluster.startAll();
+            await(
+                    "there are strong keys",
+                    () -> cluster.client(0).get("/v1/strong/b/k").status() == 404);
+            try (Load load = load(cluster, true)) {
+                writeThroughAll(cluster, "released", 0, 1, 2);
+                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                await("n4 is active", () -> activeMembers(cluster, 2) == 4);
+                assertThat(version(cluster, 0)).isNotEqualTo(version(cluster, 3));
+                assertImportAndExportAgree(cluster, 0, 3);
+                writeThroughAll(cluster, "joined", 0, 1, 2, 3);
+
+                restart(cluster, load, 0, null);
+                restart(cluster, load, 1, null);
+                restart(cluster, load, 1, released);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                assertThat(Ended.of("set", "n1", "n2", "--weight=2", "--url", cluster.url(0)).err())
+                        .contains("not-ready", "every remaining member");
+                assertNewWritesAreOff(cluster);
+                assertThat(FeedEndToEndTest.turnOn(cluster.client(0), "expiring")).isEqualTo(503);
+                assertThat(cluster.client(0).get("/v1/kv/expiring/k?wait=1s").status())
+                        .isEqualTo(503);
+
+                cluster.tells(2, "--upgrade.hold");
+                restart(cluster, load, 2, null);
+                restart(cluster, load, 1, null);
+                assertThat(putExpiring(cluster, 1)).isEqualTo(503);
+                cluster.tells(2);
+                restart(cluster, load, 2, null);
+                await("expiry is available", () -> putExpiring(cluster, 1) == 204);
+                await("maps are available", () -> increment(cluster).isEmpty());
+                TestTables.create(cluster.client(1), "table", 3);
+                assertThat(TestTables.count(cluster.client(0), "table")).isEqualTo(3);
+                await(
+                        "the value has expired",
+                        () -> cluster.client(0).get("/v1/kv/expiring/k").status() == 404);
+                assertThat(FeedEndToEndTest.turnOn(cluster.client(0), "canary")).isEqualTo(200);
+                await(
+                        "the feed lists keys from before the upgrade",
+                        () ->
+                                new String(
+                                                cluster.client(0)
+                                                        .get("/v1/changes/canary?limit=1")
+                                                        .body(),
+                                                UTF_8)
+                                        .contains("siblings"));
+                assertThat(version(cluster, 1)).isEqualTo(version(cluster, 3));
+                assertNoRestoreWasDetected(cluster);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                System.out.println(load.assertGood());
+            }
+            assertLockedOut(cluster, released, "newer than this program");
+        }
+    }
+
+    @Test
+    void version020FollowsATokenRotationAndWritesNothingForIfMatchAny() throws Exception {
+        String released = ReleasedBuild.classPath("0.2.0", "benchmarks/target/launcher/node");
+        try (PartitionableCluster cluster = new PartitionableCluster(directory, 3, 3)) {
+            cluster.runs(0, released);
+            cluster.runs(1, released);
+            cluster.startAll();
+            ApiClient api = cluster.client(2);
+            Set<Integer> statuses = new TreeSet<>();
+            for (int i = 0; i < 30; i++) {
+                String key = "/v1/strong/b/" + i;
+                await(
+                        "it is written",
+                        () -> api.request("PUT", key, Map.of(), new byte[1]).status() == 204);
+                int status = api.request("DELETE", key, Map.of("If-Match", "*"), null).status();
+                assertThat(api.get(key).status()).isEqualTo(status == 204 ? 404 : 200);
+                statuses.add(status);
+            }
+            assertThat(statuses).containsExactly(204, 409);
+
+            String url = "--url=" + cluster.url(2);
+            String first =
+                    Ended.of("token", "create", "ops", "--role=admin", url).printed().strip();
+            Path file = Files.writeString(directory.resolve("token"), first);
+            String second =
+                    Ended.of("token", "rotate", "ops", url, "--token-file=" + file)
+                            .printed()
+                            .strip();
+            ToIntFunction<String> atOldNode =
+                    token ->
+                            cluster.client(0)
+                                    .with("Authorization", "Bearer " + token)
+                                    .get("/v1/tokens")
+                                    .status();
+            await("the previous token is revoked", () -> atOldNode.applyAsInt(first) == 401);
+            assertThat(atOldNode.applyAsInt(second)).isEqualTo(200);
+        }
+    }
+
+    /** The load also includes maps and a change feed. */
+    @Test
+    void version030IsUpgradedNodeByNodeAndCanBeRolledBackWhileTheUpgradeIsHeld() throws Exception {
+        String released = ReleasedBuild.classPath("0.3.0", "target/launcher/node");
+        try (PartitionableCluster cluster =
+                new PartitionableCluster(directory, 3, 5, "--anti-entropy.interval=30s")) {
+            IntStream.of(0, 1, 2, 4).forEach(node -> cluster.runs(node, released));
+            cluster.startAll();
+            await(
+                    "the feed is on",
+                    () -> FeedEndToEndTest.turnOn(cluster.client(0), "canary") == 200);
+            TestTables.create(cluster.client(0), "released", 3);
+            Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
+            try (Load load = new Load(new Canary(client, "canary", true, true, true))) {
+                writeThroughAll(cluster, "released", 0, 1, 2);
+                assertThat(cluster.join(3, 0).line()).startsWith("ready ");
+                await("n4 is active", () -> activeMembers(cluster, 2) == 4);
+                assertThat(version(cluster, 0)).isNotEqualTo(version(cluster, 3));
+                assertImportAndExportAgree(cluster, 0, 3);
+                restart(cluster, load, 0, null);
+                awaitSafe(cluster);
+                TestTables.create(cluster.client(0), "mixed", 3);
+                assertTablesAndExpiryWork(cluster);
+
+                cluster.tells(2, "--upgrade.hold");
+                restart(cluster, load, 2, null);
+                restart(cluster, load, 1, null);
+                assertTablesAndExpiryWork(cluster);
+                restart(cluster, load, 1, released);
+                awaitSafe(cluster);
+                assertTablesAndExpiryWork(cluster);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                assertNoRestoreWasDetected(cluster);
+
+                restart(cluster, load, 1, null);
+                assertThat(isFinal(cluster)).isFalse();
+                cluster.tells(2);
+                restart(cluster, load, 2, null);
+                await("the upgrade is final", () -> isFinal(cluster));
+                assertNoRestoreWasDetected(cluster);
+                assertTablesAndExpiryWork(cluster);
+                assertAllIsReadFromAll(cluster, 0, 1, 2, 3);
+                System.out.println(load.assertGood());
+            }
+            NodeUnderTest joining = cluster.join(4, 0);
+            assertThat(joining.line()).contains("cannot join", "upgrade the node");
+            assertThat(joining.exitStatus()).isNotZero();
+            assertThat(cluster.document(0, "/v1/cluster").path("members")).hasSize(4);
+            assertLockedOut(cluster, released, "supports only formats up to 4");
+        }
+    }
+
+    /** A rolling restart waits for this, so old and new nodes must read each other's reports. */
+    private static void awaitSafe(PartitionableCluster cluster) {
+        for (int node : List.of(0, 1)) {
+            await(
+                    "the cluster is safe",
+                    () ->
+                            cluster.document(node, "/v1/cluster/safety")
+                                    .path("verdict")
+                                    .asText()
+                                    .equals("safe"));
+        }
+    }
+
+    private static void assertTablesAndExpiryWork(PartitionableCluster cluster) {
+        for (int node : List.of(0, 1)) {
+            await("expiry is available", () -> putExpiring(cluster, node) == 204);
+            await(
+                    "the value has expired",
+                    () -> cluster.client(1 - node).get("/v1/kv/expiring/k").status() == 404);
+            assertThat(TestTables.count(cluster.client(node), "released")).isEqualTo(3);
+            assertThat(TestTables.count(cluster.client(node), "mixed")).isEqualTo(3);
+        }
+    }
+
+    private static void assertNoRestoreWasDetected(PartitionableCluster cluster) {
+        assertThat(cluster.client(1).get("/metrics").body())
+                .asString(UTF_8)
+                .contains("event=\"folder-rolled-back\"} 0");
+    }
+
+    private static boolean isFinal(PartitionableCluster cluster) {
+        return linesOf(cluster.data(1).resolve("coterie.folder"))
+                .contains("format " + ClusterVersion.LATEST.directoryFormat());
+    }
+
+    private static void assertLockedOut(
+            PartitionableCluster cluster, String released, String reason) {
+        cluster.kill(1);
+        cluster.runs(1, released);
+        cluster.launch(1);
+        assertThat(Objects.requireNonNull(cluster.process(1)).line()).contains(reason);
+    }
+
+    /** The old node gets single requests, and the new one batches. */
+    private void assertImportAndExportAgree(PartitionableCluster cluster, int old, int upgraded)
+            throws IOException {
+        Path rows =
+                Files.write(
+                        directory.resolve("rows"),
+                        IntStream.range(0, 300).mapToObj(i -> "{\"id\":" + i + "}").toList());
+        for (int node : List.of(old, upgraded)) {
+            String bucket = "imported" + node;
+            assertThat(
+                            Ended.of(
+                                            "import",
+                                            bucket,
+                                            rows.toString(),
+                                            "--key-field=id",
+                                            "--url",
+                                            cluster.url(node))
+                                    .err())
+                    .contains("300 stored");
+            String exported = Ended.of("export", bucket, "--url", cluster.url(old)).printed();
+            assertThat(exported.lines()).hasSize(300);
+            assertThat(Ended.of("export", bucket, "--url", cluster.url(upgraded)).printed())
+                    .isEqualTo(exported);
+        }
+    }
+
+    private static void assertNewWritesAreOff(PartitionableCluster cluster) {
+        ApiClient node = cluster.client(0);
+        assertThat(putExpiring(cluster, 0)).isEqualTo(503);
+        assertThat(increment(cluster)).contains("not-ready");
+        assertThat(node.request("PUT", "/v1/kv/log@/c/1", Map.of(), new byte[1]).status())
+                .isEqualTo(503);
+        assertThatThrownBy(() -> TestTables.create(node, "table", 0))
+                .hasMessageContaining("once the upgrade is final");
+    }
+
+    private static String increment(PartitionableCluster cluster) {
+        return Ended.of("update", "maps", "k", "--increment=n=1", "--url", cluster.url(0)).err();
+    }
+
+    private static int putExpiring(PartitionableCluster cluster, int node) {
+        return cluster.client(node)
+                .request(
+                        "PUT",
+                        "/v1/kv/expiring/k",
+                        Map.of("Coterie-TTL", "1s", "Coterie-W", "all"),
+                        new byte[1])
+                .status();
+    }
+
+    private static Load load(PartitionableCluster cluster, boolean withStrongKeys) {
+        Coterie client = Coterie.of(cluster.url(0), cluster.url(1), cluster.url(2));
+        return new Load(new Canary(client, "canary", withStrongKeys));
+    }
+
+    private static String version(PartitionableCluster cluster, int node) {
+        return cluster.document(node, "/v1/node").required("version").asText();
+    }
+
+    private void restart(
+            PartitionableCluster cluster, Load load, int node, @Nullable String classPath) {
+        NodeUnderTest before = Objects.requireNonNull(cluster.process(node));
+        before.terminate();
+        assertThat(before.exitStatus()).isZero();
+        load.proceed();
+        cluster.runs(node, classPath);
+        cluster.start(node);
+        load.proceed();
+        writeThroughAll(cluster, "after " + written.size(), 0, 1, 2, 3);
+    }
+
+    private static void assertNothingNewIsOn(PartitionableCluster cluster) {
+        assertThat(Ended.of("get", "--strong", "b", "k", "--url", cluster.url(2)).err())
+                .contains("not-ready", "every member");
+        assertThat(Ended.of("token", "create", "a", "--role=admin", "--url", cluster.url(2)).err())
+                .contains("not-ready", "every member");
+    }
+
+    private static int activeMembers(PartitionableCluster cluster, int node) {
+        int active = 0;
+        for (JsonNode member : cluster.document(node, "/v1/cluster").path("members")) {
+            active += member.path("state").asText().equals("active") ? 1 : 0;
+        }
+        return active;
+    }
+
+    /** Each node coordinates some writes that all replicas must acknowledge. */
+    private void writeThroughAll(PartitionableCluster cluster, String value, int... nodes) {
+        for (int node : nodes) {
+            for (int i = 0; i < 20; i++) {
+                UnaryOperator<HttpRequest.Builder> put =
+                        request -> request.PUT(HttpRequest.BodyPublishers.ofString(value));
+                String key = value.replace(' ', '-') + "-" + node + "-" + i;
+                await(key + " is written", () -> send(cluster, node, key, put).statusCode() < 300);
+                written.put(key, value);
+            }
+        }
+    }
+
+    private void assertAllIsReadFromAll(PartitionableCluster cluster, int... nodes) {
+        for (int node : nodes) {
+            written.forEach((key, value) -> {
+                HttpResponse<String> read = send(cluster, node, key, HttpRequest.Builder::GET);
+                assertThat(read.statusCode()).as("%s from n%d", key, node + 1).isEqualTo(200);
+                assertThat(read.body()).isEqualTo(value);
+            });
+        }
+    }
+
+    private HttpResponse<String> send(
+            PartitionableCluster cluster,
+            int node,
+            String key,
+            UnaryOperator<HttpRequest.Builder> method) {
+        URI uri = URI.create(cluster.url(node) + "/v1/kv/mixed/" + key);
+        HttpRequest.Builder request =
+                HttpRequest.newBuilder(uri)
+                        .header("Content-Type", "text/plain")
+                        .header("Coterie-R", "quorum")
+                        .header("Coterie-W", "all");
+        try {
+            return http.send(method.apply(request).build(), HttpResponse.BodyHandlers.ofString());
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+}

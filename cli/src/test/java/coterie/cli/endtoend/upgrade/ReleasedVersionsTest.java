@@ -1,0 +1,228 @@
+package coterie.cli.endtoend.upgrade;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.cli.testkit.PartitionableCluster;
+import coterie.config.Settings;
+import coterie.server.HostContext;
+import coterie.server.LocalCluster;
+import coterie.server.StartException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.ConcurrentLinkedQueue;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipInputStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Everything that a released version stored opens whole. */
+class ReleasedVersionsTest {
+
+    private static final List<String> BUCKETS = List.of("cities", "notes", "hinted", "lww");
+
+    @TempDir private Path dir;
+
+    private final Queue<Throwable> crashes = new ConcurrentLinkedQueue<>();
+    private final List<LocalCluster> clusters = new ArrayList<>();
+
+    @AfterEach
+    void stopClusters() throws InterruptedException {
+        for (LocalCluster cluster : clusters) {
+            cluster.stop();
+        }
+        assertThat(crashes).isEmpty();
+    }
+
+    /**
+     * Three nodes with imported records, siblings, a large value, a tombstone, bucket properties,
+     * and hints for a node that was killed.
+     */
+    @Test
+    void dataDirectoriesOfVersion010OpenWhole() throws Exception {
+        unpack("0.1.0");
+        SortedMap<String, SortedSet<String>> expected = new TreeMap<>();
+        for (String line : Files.readAllLines(dir.resolve("expected.jsonl"))) {
+            JsonNode record = ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8));
+            SortedSet<String> siblings = new TreeSet<>();
+            record.path("siblings").forEach(sibling -> siblings.add(told(sibling, "value")));
+            expected.put(name(record), siblings);
+        }
+        List<String> urls = start("data");
+        for (String url : List.of(urls.getFirst(), urls.getLast())) {
+            PartitionableCluster.await(url + " has all", () -> held(url).equals(expected));
+        }
+        JsonNode bucket = new ApiClient(urls.get(1)).document("/v1/buckets/lww");
+        assertThat(bucket.path("n").asInt()).isEqualTo(2);
+        assertThat(bucket.path("conflict").asText()).isEqualTo("last-write-wins");
+        ApiClient first = new ApiClient(urls.getFirst());
+        PartitionableCluster.await(
+                "they take strong keys",
+                () ->
+                        first.request("PUT", "/v1/strong/b/k", Map.of(), new byte[1]).status()
+                                == 204);
+    }
+
+    /** As {@code kill -9} left them; also with strong keys, a transaction, a lock and tokens. */
+    @Test
+    void dataDirectoriesOfVersion020OpenWhole() throws Exception {
+        unpack("0.2.0");
+
+        ExpectedContents expected = new ExpectedContents(dir, start("data"));
+
+        expected.assertAllValues();
+        expected.assertVersionsTokensAndLocks();
+    }
+
+    @Test
+    void backupsOfVersion020AreRestoredWhole() throws Exception {
+        unpack("0.2.0");
+        restore();
+
+        ExpectedContents expected = new ExpectedContents(dir, start("restored"));
+
+        expected.assertValuesAtBackup();
+        expected.assertVersionsTokensAndLocks();
+    }
+
+    @Test
+    void anExportOfVersion020IsImportedWhole() throws Exception {
+        unpack("0.2.0");
+        List<String> urls = start("imported");
+
+        Ended.of("import-all", dir + "/dump", "--url", urls.getFirst()).printed();
+
+        new ExpectedContents(dir, urls).assertValuesAtBackup();
+    }
+
+    /**
+     * As {@code kill -9} left them; with maps, expiry, collections, a feed and an indexed table.
+     */
+    @Test
+    void dataDirectoriesOfVersion030OpenWhole() throws Exception {
+        unpack("0.3.0");
+
+        RecordedResponses responses = new RecordedResponses(dir, start("data").getFirst());
+
+        responses.assertSame("always");
+        responses.assertSame("after the backups");
+        responses.assertMapAndFeedContinue();
+    }
+
+    @Test
+    void backupsOfVersion030AreRestoredWhole() throws Exception {
+        unpack("0.3.0");
+        restore();
+
+        RecordedResponses responses = new RecordedResponses(dir, start("restored").getFirst());
+
+        responses.assertSame("always");
+        responses.assertMapAndFeedContinue();
+    }
+
+    @Test
+    void anExportOfVersion030IsImportedWhole() throws Exception {
+        unpack("0.3.0");
+        String url = start("imported").getFirst();
+
+        Ended.of("import-all", dir + "/dump", "--url", url).printed();
+
+        RecordedResponses responses = new RecordedResponses(dir, url);
+        responses.assertSameAfterImport();
+        responses.assertMapAndFeedContinue();
+    }
+
+    private void restore() {
+        List<String> nodes = List.of("n1", "n2", "n3");
+        for (String node : nodes) {
+            List<String> command = new ArrayList<>(List.of("restore", "--whole-cluster"));
+            command.addAll(List.of("--id", node, "--data", dir + "/restored/" + node));
+            nodes.forEach(backup -> command.add(dir + "/" + backup + ".zip"));
+            Ended.of(command.toArray(String[]::new)).printed();
+        }
+    }
+
+    /** Starts three nodes on the directory, and returns their URLs. */
+    private List<String> start(String directory) throws StartException, InterruptedException {
+        LocalCluster cluster =
+                new LocalCluster(
+                        3,
+                        NodeUnderTest.freePorts(3).getFirst(),
+                        dir.resolve(directory),
+                        Settings.defaults(),
+                        new HostContext(1, "test", crashes::add));
+        clusters.add(cluster);
+        cluster.start();
+        return cluster.urls();
+    }
+
+    private void unpack(String version) throws IOException {
+        try (InputStream packed = getClass().getResourceAsStream("/released/" + version + ".zip");
+                ZipInputStream files = new ZipInputStream(Objects.requireNonNull(packed))) {
+            for (ZipEntry entry = files.getNextEntry();
+                    entry != null;
+                    entry = files.getNextEntry()) {
+                Path file = dir.resolve(entry.getName());
+                Files.createDirectories(Objects.requireNonNull(file.getParent()));
+                Files.copy(files, file);
+            }
+        }
+    }
+
+    private static SortedMap<String, SortedSet<String>> held(String url) {
+        SortedMap<String, SortedSet<String>> held = new TreeMap<>();
+        for (String bucket : BUCKETS) {
+            Ended exported = Ended.of("export", bucket, "--url", url);
+            for (String line : exported.out().lines().toList()) {
+                JsonNode document = ResponseJson.parse(line.getBytes(StandardCharsets.UTF_8));
+                SortedSet<String> siblings = new TreeSet<>();
+                for (JsonNode sibling : document.path("siblings")) {
+                    siblings.add(told(sibling, "json", "text", "base64", "deleted"));
+                }
+                held.put(name(document), siblings);
+            }
+        }
+        return held;
+    }
+
+    private static String name(JsonNode record) {
+        return record.path("bucket").asText() + "/" + record.path("key").asText();
+    }
+
+    /** Type and value of a sibling, with the members of objects in the order of their names. */
+    private static String told(JsonNode sibling, String... fields) {
+        for (String field : fields) {
+            if (sibling.has(field)) {
+                return sibling.path("contentType").asText() + " " + sorted(sibling.get(field));
+            }
+        }
+        return "nothing";
+    }
+
+    private static String sorted(JsonNode value) {
+        if (!value.isObject()) {
+            return value.toString();
+        }
+        SortedMap<String, String> members = new TreeMap<>();
+        value.properties()
+                .forEach(member -> members.put(member.getKey(), sorted(member.getValue())));
+        return members.toString();
+    }
+}

@@ -1,0 +1,80 @@
+package coterie.cli.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.AdminDocuments;
+import coterie.http.document.NodeDocument;
+import java.nio.charset.StandardCharsets;
+import org.junit.jupiter.api.Test;
+
+class ReplicationBacklogTest {
+
+    private final ReplicationBacklog debt = new ReplicationBacklog();
+
+    private void add(String id, String node) {
+        debt.add(
+                id, AdminDocuments.read(node.getBytes(StandardCharsets.UTF_8), NodeDocument.class));
+    }
+
+    @Test
+    void debtIsShownAtAGlance() {
+        add(
+                "n1",
+                """
+                {"hints":[{"target":"n2","hints":17,"bytes":20480,"oldestAgeSeconds":12}],
+                 "unverified":[{"target":"n2","partition":3},{"target":"n1","partition":5}],
+                 "antiEntropy":{"keysRepaired":4,"oldestVerifiedAt":"2026-11-21T10:00:00Z"}}
+                """);
+        debt.addSilent("n2");
+        assertThat(debt.lines())
+                .containsExactly(
+                        "HINTS FOR  HELD BY  HINTS  BYTES  OLDEST",
+                        "n2         n1       17     20480  12 s",
+                        "",
+                        "NODE  UNVERIFIED PARTITIONS  KEYS REPAIRED  LAST FULL COMPARISON",
+                        "n1    2: n2/3 n1/5           4              2026-11-21T10:00:00Z",
+                        "n2    no response            -              -");
+    }
+
+    @Test
+    void aClusterWithoutDebtSaysSo() {
+        add("n1", "{\"hints\":[],\"unverified\":[],\"antiEntropy\":{\"keysRepaired\":0}}");
+        assertThat(debt.lines())
+                .containsExactly(
+                        "no hints",
+                        "",
+                        "NODE  UNVERIFIED PARTITIONS  KEYS REPAIRED  LAST FULL COMPARISON",
+                        "n1    none                   0              -");
+    }
+
+    @Test
+    void pairsThatWereNeverComparedAreCounted() {
+        add("n1", "{\"antiEntropy\":{\"neverVerified\":2,\"exchanges\":[{},{},{}]}}");
+        assertThat(debt.lines().getLast()).contains("not since startup or ring change");
+    }
+
+    @Test
+    void nodesOfOlderAndNewerVersionsAreShownTogether() {
+        add("n1", "{\"antiEntropy\":{}}");
+        add(
+                "n2",
+                "{\"new\":[1],\"antiEntropy\":{\"new\":{}},"
+                        + "\"strong\":{\"new\":2,\"inUse\":true,\"rounds\":7,\"waitingKeys\":5,\"lostPartitions\":3}}");
+
+        assertThat(String.join("\n", debt.lines()))
+                .containsPattern(
+                        "n1( +-){7}\nn2 +7 +0 +0 +0 +5 +0 +0\nn2 finds too few replicas of 3 ");
+    }
+
+    @Test
+    void ofManyPartitionsTheFirstAreNamed() {
+        StringBuilder unverified = new StringBuilder();
+        for (int i = 0; i < 9; i++) {
+            unverified
+                    .append(i == 0 ? "" : ",")
+                    .append("{\"target\":\"n1\",\"partition\":" + i + "}");
+        }
+        add("n1", "{\"antiEntropy\":{},\"unverified\":[" + unverified + "]}");
+        assertThat(debt.lines().getLast()).contains("9: n1/0 n1/1 n1/2 n1/3 n1/4 n1/5 …");
+    }
+}

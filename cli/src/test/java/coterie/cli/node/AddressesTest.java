@@ -1,0 +1,76 @@
+package coterie.cli.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.config.NodeIdentity;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import coterie.server.HostContext;
+import coterie.server.Server;
+import java.io.IOException;
+import java.net.InetAddress;
+import java.net.NetworkInterface;
+import java.nio.file.Path;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** IPv6 addresses in all their forms, wherever one is taken or shown. */
+class AddressesTest {
+
+    @TempDir private Path directory;
+
+    private static String loopback() throws IOException {
+        NetworkInterface loopback = NetworkInterface.getByInetAddress(InetAddress.ofLiteral("::1"));
+        assumeTrue(loopback != null, "this machine has no IPv6");
+        return loopback.getName();
+    }
+
+    @Test
+    void aNodeIsFoundUnderEveryFormOfItsAddress() throws Exception {
+        String zone = loopback();
+        List<Integer> ports = NodeUnderTest.freePorts(2);
+        int http = ports.getFirst();
+        String peer = "[::1%" + zone + "]:" + ports.getLast();
+        SettingSources sources =
+                new SettingSources()
+                        .flag(Setting.ID, "n1")
+                        .flag(Setting.DATA, directory.toString())
+                        .flag(Setting.HTTP, "[::]:" + http)
+                        .flag(Setting.CLUSTER, "n1=" + peer);
+        HostContext host =
+                new HostContext(
+                        1,
+                        "test",
+                        broken -> {
+                            throw new IllegalStateException(broken);
+                        });
+        Server server = Server.start(NodeIdentity.from(sources), Settings.from(sources), host);
+        try {
+            assertThat(server.awaitReady()).isTrue();
+            for (String address :
+                    List.of(
+                            "127.0.0.1",
+                            "[::1]",
+                            "[0:0:0:0:0:0:0:1]",
+                            "[::ffff:127.0.0.1]",
+                            "[::1%" + zone + "]",
+                            "[::1%25" + zone + "]")) {
+                String url = "http://" + address + ":" + http;
+                assertThat(Ended.of("keys", "b", "--url", url)).isEqualTo(new Ended(0, "", ""));
+                assertThat(
+                                Ended.of("set", "n1", "--weight", "1", "--dry-run", "--url", url)
+                                        .status())
+                        .isZero();
+            }
+            assertThat(Ended.of("status", "--url", "http://[::1]:" + http).out())
+                    .contains("[::1%" + zone + "]:" + http);
+        } finally {
+            server.stop();
+        }
+    }
+}

@@ -1,0 +1,131 @@
+package coterie.cli.node;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.testkit.Ended;
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import coterie.security.Secrets;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.lmdb.DataDirectory;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HexFormat;
+import java.util.zip.CRC32C;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class ConfigCommandTest {
+
+    @TempDir private Path directory;
+
+    private Ended run(String command, String yaml) throws IOException {
+        return Ended.of(
+                "config",
+                command,
+                "--config",
+                Files.writeString(directory.resolve("node.yaml"), yaml).toString());
+    }
+
+    @Test
+    void aDashReadsTheSettingsFromStandardInput() {
+        InputStream before = System.in;
+        try {
+            System.setIn(new ByteArrayInputStream("partitions: 16".getBytes(UTF_8)));
+            assertThat(Ended.of("config", "print", "--config", "-").printed())
+                    .containsPattern("partitions: \"16\" +# \\(standard input\\):1");
+        } finally {
+            System.setIn(before);
+        }
+    }
+
+    @Test
+    void everyMistakeIsListedWithItsLineAndWhatIsAllowed() throws IOException {
+        Ended ended =
+                run(
+                        "check",
+                        """
+                        id: N_1
+                        http: nowhere
+                        hints:
+                          max-ag: [1, 2]
+                          enabled: maybe
+                        partitions: 100
+                        limits.siblings: [3]
+                        tls.cert: missing.pem
+                        """);
+        assertThat(ended.status()).isEqualTo(2);
+        assertThat(ended.err())
+                .containsPattern("yaml:1.*invalid id")
+                .containsPattern("yaml:2.*HOST:PORT")
+                .containsPattern("yaml:4.*hints.max-age")
+                .containsPattern("yaml:5.*true nor false")
+                .containsPattern("yaml:6.*power of two")
+                .containsPattern("yaml:7.*1 to 10000")
+                .containsPattern("yaml:8.*no such file")
+                .contains("--data is missing", "--peer is missing", "--tls.key is missing");
+    }
+
+    @Test
+    void whatIsPrintedIsReadAgainAndHoldsNoSecret() throws IOException {
+        String secret = "s".repeat(Secrets.MIN_LENGTH);
+        String printed =
+                run(
+                                "print",
+                                "id: 007\ndata: 'a \"b\" # c'\npeer: 0.0.0.0:1\nsecret-file: "
+                                        + Files.writeString(directory.resolve("s"), secret))
+                        .printed();
+        assertThat(printed)
+                .containsPattern("id: \"007\" +# .*yaml:1")
+                .containsPattern("ring.lease: \"10s\" +# default")
+                .doesNotContain(secret);
+        assertThat(run("check", printed).printed()).contains("007 are in order");
+    }
+
+    @Test
+    void anUnguardedAddressIsRejectedUnlessTheOperatorOrADirectoryOfTheFirstReleaseSaysOtherwise()
+            throws IOException {
+        String node = "id: n1\ndata: " + directory + "\ncluster: n1=192.0.2.1:9101\n";
+        assertThat(run("check", node).err()).contains("not on loopback", "--insecure");
+        assertThat(run("check", node + "peer: localhost:1\nhttp: 0.0.0.0:2").status()).isEqualTo(2);
+        assertThat(run("check", node + "insecure: true").status()).isZero();
+        assertThat(
+                        run(
+                                        "check",
+                                        node
+                                                + "secret-file: "
+                                                + Files.writeString(
+                                                        directory.resolve("s"), "short"))
+                                .err())
+                .contains("24 or more")
+                .doesNotContain("short");
+        ClusterId cluster = new ClusterId("00000000000000aa");
+        DataDirectory.open(directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))
+                .close();
+        assertThat(run("check", node).status()).isEqualTo(2);
+
+        String label =
+                "coterie data folder\nformat 2\ncluster "
+                        + cluster
+                        + "\nnode n1\nshards 1\nfolder 1\n";
+        CRC32C checksum = new CRC32C();
+        checksum.update(label.getBytes(UTF_8));
+        Files.writeString(
+                directory.resolve("coterie.folder"),
+                label + "checksum " + HexFormat.of().toHexDigits((int) checksum.getValue()) + "\n");
+        try (DataDirectory upgraded =
+                DataDirectory.open(
+                        directory, cluster, new NodeId("n1"), StorageSettings.defaults(1))) {
+            upgraded.raiseFormat(3);
+        }
+        Ended old = run("check", node);
+        assertThat(old.status()).isZero();
+        assertThat(old.err())
+                .contains("warning", "version 0.1.0", "--secret-file")
+                .doesNotContain("next release");
+    }
+}

@@ -1,0 +1,128 @@
+package coterie.cli.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.config.Settings;
+import coterie.server.HostContext;
+import coterie.server.LocalCluster;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What a start says, and what one that fails leaves behind. */
+@Timeout(120)
+@Tag("ci")
+class StartTest {
+
+    private static final String CHOSEN = "http://127\\.0\\.0\\.1:[1-9][0-9]{3,4}";
+
+    /** Two pages, of which LMDB reads one to open a file at all. */
+    private static final int LMDB_HEAD_BYTES = 8192;
+
+    @TempDir private Path directory;
+
+    @Test
+    void aNodeSaysWhichPortTheSystemHasChosen() {
+        String peer = "127.0.0.1:" + NodeUnderTest.freePorts(1).getFirst();
+        try (NodeUnderTest node =
+                NodeUnderTest.start(
+                        directory,
+                        "serve",
+                        "--id",
+                        "n1",
+                        "--cluster",
+                        "n1=" + peer,
+                        "--http",
+                        "127.0.0.1:0",
+                        "--data",
+                        directory.resolve("data").toString())) {
+            String ready = node.line();
+            assertThat(ready).matches("ready " + CHOSEN);
+            String url = ready.substring("ready ".length());
+            assertThat(Ended.of("status", "--url", url).out())
+                    .contains(" " + url.substring("http://".length()) + " ");
+        }
+    }
+
+    @Test
+    void aClusterSaysWhichPortsItHasChosen() {
+        try (NodeUnderTest cluster =
+                NodeUnderTest.start(
+                        directory,
+                        "dev",
+                        "--nodes",
+                        "2",
+                        "--http-port",
+                        "0",
+                        "--data",
+                        directory.resolve("cluster").toString())) {
+            String ready = cluster.line();
+            assertThat(ready).matches("ready " + CHOSEN + " " + CHOSEN);
+            assertThat(Ended.of("keys", "b", "--url", ready.split(" ", -1)[2]).status()).isZero();
+        }
+    }
+
+    private LocalCluster cluster() throws Exception {
+        HostContext host =
+                new HostContext(
+                        2,
+                        "test",
+                        broken -> {
+                            throw new IllegalStateException(broken);
+                        });
+        int port = NodeUnderTest.freePorts(1).getFirst();
+        return new LocalCluster(1, port, directory, Settings.defaults(), host);
+    }
+
+    /** Those in the directory that this process has open; none where the system does not tell. */
+    private List<Path> openFiles() throws IOException {
+        Path all = Path.of("/proc/self/fd");
+        List<Path> open = new ArrayList<>();
+        if (Files.isDirectory(all)) {
+            try (Stream<Path> links = Files.list(all)) {
+                for (Path link : links.filter(Files::isSymbolicLink).toList()) {
+                    open.add(Files.readSymbolicLink(link));
+                }
+            } catch (NoSuchFileException closedMeanwhile) {
+                return openFiles();
+            }
+        }
+        open.removeIf(file -> !file.startsWith(directory));
+        return open;
+    }
+
+    @Test
+    void aStartThatFailsLetsTheDataDirectoryGo() throws Exception {
+        LocalCluster first = cluster();
+        first.start();
+        first.stop();
+        Path last = directory.resolve("n1/shard-1/data.mdb");
+        byte[] sound = Files.readAllBytes(last);
+        for (int soundBytes : new int[] {0, LMDB_HEAD_BYTES}) {
+            Files.write(last, Arrays.copyOf(Arrays.copyOf(sound, soundBytes), sound.length));
+            assertThatThrownBy(() -> cluster().start()).hasMessageContaining("shard-1");
+        }
+        Files.write(last, sound);
+        Path noLog = Files.createDirectory(directory.resolve("n1/shard-1/log-9"));
+        assertThatThrownBy(() -> cluster().start()).hasMessageContaining("log-9");
+        assertThat(openFiles()).isEmpty();
+
+        Files.delete(noLog);
+        LocalCluster again = cluster();
+        again.start();
+        assertThat(again.running(again.nodes().getFirst())).isNotNull();
+        again.stop();
+    }
+}

@@ -1,0 +1,106 @@
+package coterie.cli.records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.cli.api.ProblemException;
+import coterie.ring.property.Gen;
+import coterie.ring.property.Property;
+import java.io.ByteArrayInputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.stream.Collectors;
+import org.junit.jupiter.api.Test;
+
+/** The rows of a table, of which none may be lost, whatever the one before looks like. */
+class CsvRecordReaderTest {
+
+    private static InputStream file(String text) {
+        return new ByteArrayInputStream(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    private static List<String> rows(String text) throws IOException {
+        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), "id");
+        List<String> rows = new ArrayList<>();
+        for (RecordReader.Found found = records.next(); found != null; found = records.next()) {
+            rows.add(found.line() + new String(found.json(), StandardCharsets.UTF_8));
+        }
+        return rows;
+    }
+
+    /** Cells with all that may go wrong in them, in rows with ids. */
+    private record Rows(List<String> cells, String lineEnd, boolean hasLastLineEnd) {
+
+        static Rows from(SplittableGenerator random) {
+            return new Rows(
+                    Gen.lists(Gen.texts("a \",;\n\r漢", 0, 12), 0, 9).from(random),
+                    Gen.oneOf(List.of("\n", "\r\n", "\r")).from(random),
+                    random.nextBoolean());
+        }
+
+        String text() {
+            String rows =
+                    cells.stream()
+                            .map(cell -> lineEnd + "1,\"" + cell.replace("\"", "\"\"") + "\"")
+                            .collect(Collectors.joining());
+            return "id,text" + rows + (hasLastLineEnd ? lineEnd : "");
+        }
+    }
+
+    @Test
+    void eachCellComesBackToTheCharacter() {
+        Property.forAll(
+                1_000,
+                Rows::from,
+                rows -> {
+                    List<String> cells = new ArrayList<>();
+                    for (String row : rows(rows.text())) {
+                        String json = row.substring(row.indexOf('{'));
+                        cells.add(ObjectLine.field(json.getBytes(StandardCharsets.UTF_8), "text"));
+                    }
+                    assertThat(cells).isEqualTo(rows.cells());
+                });
+    }
+
+    @Test
+    void aTableIsReadToItsEnd() throws IOException {
+        String long1 = "x".repeat(100_000);
+        assertThat(rows("id,b\n1,\"two\nlines\"\n2,b\n3,\"c\""))
+                .containsExactly(
+                        "2{\"id\":\"1\",\"b\":\"two\\nlines\"}",
+                        "4{\"id\":\"2\",\"b\":\"b\"}",
+                        "5{\"id\":\"3\",\"b\":\"c\"}");
+        assertThat(rows("id,b\n1,\"" + long1 + "\n\"\n2,b\n3,"))
+                .hasSize(3)
+                .last()
+                .isEqualTo("5{\"id\":\"3\",\"b\":\"\"}");
+        assertThat(rows("id,b\n1,2\" of rain"))
+                .containsExactly("2{\"id\":\"1\",\"b\":\"2\\\" of rain\"}");
+    }
+
+    @Test
+    void aQuoteThatIsNeverClosedIsNamedWhereItWasOpened() throws IOException {
+        String text = "id,b,c\n1,\"x\ny\",\"open\n2,b,c\n3,d,e\n";
+        assertThatThrownBy(() -> rows(text))
+                .isInstanceOf(ProblemException.class)
+                .hasMessage("bad-line: the quote in line 3, column 4 is never closed");
+        assertThatThrownBy(() -> rows("id,b\n1,\"x\"y\n"))
+                .hasMessage("bad-line: line 2 continues after a closing quote (line 2, column 6)");
+
+        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), "id");
+        assertThatThrownBy(records::next).isInstanceOf(ProblemException.class);
+        assertThat(records.passOver()).isEqualTo(3);
+        RecordReader.Found found = records.next();
+        assertThat(found).isNotNull();
+        assertThat(found.line()).isEqualTo(4);
+    }
+
+    @Test
+    void aFileOfUnusualBlanksAloneHasNoHead() {
+        assertThatThrownBy(() -> rows("\f")).hasMessageContaining("neither JSON nor a CSV header");
+    }
+}

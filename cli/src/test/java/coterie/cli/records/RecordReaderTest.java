@@ -1,0 +1,306 @@
+package coterie.cli.records;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import coterie.cli.api.ProblemException;
+import coterie.ring.property.Gen;
+import coterie.ring.property.Property;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.CharConversionException;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import java.util.stream.Collectors;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Test;
+
+/** What is read of a file, in whatever form and encoding it was saved. */
+class RecordReaderTest {
+
+    private static final String MARK = "\uFEFF";
+
+    /** In which objects stand in a file: between them, and around and within each. */
+    private enum Form {
+        LINES("", "\n", "", false),
+        BLANK_LINES("\n \n", "\n\t\n\n", " \n ", false),
+        ONE_LINE("", " ", "", false),
+        JOINED_FILES(MARK, "\n" + MARK, "\n", false),
+        PRETTY("", "\n", "\n", true),
+        ARRAY("[", ",", "]", false),
+        PRETTY_ARRAY("[\n  ", ",\n  ", "\n]\n", true);
+
+        private final String before;
+        private final String between;
+        private final String after;
+        private final boolean isPretty;
+
+        Form(String before, String between, String after, boolean isPretty) {
+            this.before = before;
+            this.between = between;
+            this.after = after;
+            this.isPretty = isPretty;
+        }
+
+        String of(List<String> objects) {
+            return objects.stream()
+                    .map(object -> isPretty ? pretty(object) : object)
+                    .collect(Collectors.joining(between, before, after));
+        }
+
+        private static String pretty(String object) {
+            return object.replace("{\"", "{\n    \"")
+                    .replace("\":", "\" : ")
+                    .replace(",\"", ",\n    \"")
+                    .replace("}", "\n  }");
+        }
+    }
+
+    private record Saved(List<String> objects, String text, Charset charset, int gzipMembers) {
+
+        static Saved from(SplittableGenerator random) {
+            List<String> objects =
+                    Gen.lists(
+                                    Gen.texts("ab ü€漢", 0, 9)
+                                            .map(text ->
+                                                    "{\"id\":\"%s😀\",\"n\":1.10}".formatted(text)),
+                                    0,
+                                    9)
+                            .from(random);
+            String lineEnd = Gen.oneOf(List.of("\n", "\r\n", "\r")).from(random);
+            String text = Gen.oneOf(List.of(Form.values())).from(random).of(objects);
+            return new Saved(
+                    objects,
+                    (random.nextBoolean() ? MARK : "") + text.replace("\n", lineEnd),
+                    Gen.oneOf(
+                                    List.of(
+                                            StandardCharsets.UTF_8,
+                                            StandardCharsets.UTF_16LE,
+                                            StandardCharsets.UTF_16BE))
+                            .from(random),
+                    random.nextInt(3));
+        }
+
+        InputStream file() throws IOException {
+            byte[] bytes = text.getBytes(charset);
+            ByteArrayOutputStream packed = new ByteArrayOutputStream();
+            int half = bytes.length / 2;
+            if (gzipMembers == 0) {
+                return slow(bytes);
+            }
+            pack(bytes, 0, gzipMembers == 1 ? bytes.length : half, packed);
+            if (gzipMembers == 2) {
+                pack(bytes, half, bytes.length - half, packed);
+            }
+            return slow(packed.toByteArray());
+        }
+
+        private static void pack(byte[] bytes, int from, int length, OutputStream out)
+                throws IOException {
+            GZIPOutputStream gzip = new GZIPOutputStream(out);
+            gzip.write(bytes, from, length);
+            gzip.finish();
+        }
+    }
+
+    /** As it comes through a pipe: a little at a time, and nobody knows whether more will. */
+    private static InputStream slow(byte[] bytes) {
+        return new ByteArrayInputStream(bytes) {
+            @Override
+            public synchronized int read(byte[] into, int offset, int length) {
+                return super.read(into, offset, Math.min(length, 7));
+            }
+
+            @Override
+            public synchronized int available() {
+                return 0;
+            }
+        };
+    }
+
+    private static List<RecordReader.Found> all(InputStream file, @Nullable String keyField)
+            throws IOException {
+        RecordReader records = RecordReader.of(new LookaheadReader(file), keyField);
+        List<RecordReader.Found> all = new ArrayList<>();
+        for (RecordReader.Found found = records.next(); found != null; found = records.next()) {
+            all.add(found);
+        }
+        return all;
+    }
+
+    private static List<String> texts(InputStream file, @Nullable String keyField)
+            throws IOException {
+        return all(file, keyField).stream()
+                .map(found ->
+                        new String(ObjectLine.withoutLayout(found.json()), StandardCharsets.UTF_8))
+                .toList();
+    }
+
+    private static InputStream file(String text) {
+        return slow(text.getBytes(StandardCharsets.UTF_8));
+    }
+
+    @Test
+    void theSameObjectsAreReadHoweverTheyWereSaved() {
+        Property.forAll(
+                2_000,
+                Saved::from,
+                saved -> assertThat(texts(saved.file(), null)).isEqualTo(saved.objects()));
+    }
+
+    @Test
+    void rowsOfATableAreObjectsWithTextsWhateverSeparatesThem() throws IOException {
+        List<String> wanted =
+                List.of(
+                        "{\"id\":\"007\",\"name\":\"Zürich, 😀\",\"n\":\"1.10\"}",
+                        "{\"id\":\"8\",\"name\":\"two\\nlines\",\"n\":\"\"}");
+        for (String separator : new String[] {",", ";", "\t", "|"}) {
+            for (String lineEnd : new String[] {"\n", "\r\n", "\r"}) {
+                String text =
+                        "id,name,n\n007,\"Zürich§ 😀\",1.10\n\n,,\n8,\"two\nlines\",\n"
+                                .replace(",", separator)
+                                .replace('§', ',')
+                                .replace("\n", lineEnd);
+                List<String> read =
+                        texts(file(text), "id").stream()
+                                .map(row -> row.replace("\\r\\n", "\\n").replace("\\r", "\\n"))
+                                .toList();
+                assertThat(read).as(text).isEqualTo(wanted);
+            }
+        }
+        assertThat(texts(file("sep=|\nid|a,b\n1|x\n"), "id"))
+                .containsExactly("{\"id\":\"1\",\"a,b\":\"x\"}");
+        assertThat(texts(file(MARK + "\n,id,,\n0,1\n,2,,\n"), "id"))
+                .containsExactly("{\"\":\"0\",\"id\":\"1\"}", "{\"id\":\"2\"}");
+        assertThatThrownBy(() -> texts(file("id,,\n1,,x\n"), "id"))
+                .hasMessage("bad-line: line 2 has 'x' in column 3, which has no name");
+        assertThatThrownBy(() -> texts(file("name\nx\n"), "id"))
+                .hasMessageContaining("line 1 is neither JSON nor a CSV header");
+    }
+
+    @Test
+    void anEnvelopeMayBeLargerThanTheMemoryForARecord() throws IOException {
+        String item = "{\"Items\":[\"" + "é".repeat(100) + "\"]}";
+        String text =
+                "{\"a\":{},\"Items\":[" + (item + ",").repeat(999) + item + "],\"b\":1,\"c\":null}";
+        List<String> fields = new ArrayList<>();
+        RecordReader records =
+                new JsonRecordReader(
+                        new LookaheadReader(file(text), 1_000),
+                        new JsonRecordReader.Envelope("Items", "items", fields::addAll));
+        for (int i = 0; i < 1_000; i++) {
+            assertThat(records.next().json()).asString(StandardCharsets.UTF_8).isEqualTo(item);
+        }
+        assertThat(records.next()).isNull();
+        assertThat(fields).containsExactly("a", "b");
+    }
+
+    @Test
+    void eachRecordKnowsTheLineInWhichItBegins() throws IOException {
+        String objects = "{}\r\n\r\n{\r\n}{}\r{}";
+        assertThat(all(file(objects), null).stream().map(RecordReader.Found::line).toList())
+                .containsExactly(1L, 3L, 4L, 5L);
+        String rows = "id,b\n1,2\n\n3,\"4\n\n5\"\n6,7\n";
+        assertThat(all(file(rows), "id").stream().map(RecordReader.Found::line).toList())
+                .containsExactly(2L, 4L, 7L);
+    }
+
+    @Test
+    void anotherEncodingIsNamedWithThePlaceWhereItShows() {
+        String line = "{\"name\":\"plain\"}\n";
+        String german = line + "{\"name\":\"Zürich grüßt Köln und Düsseldorf für schöne Tage\"}\n";
+        String russian =
+                line + "{\"name\":\"Москва столица России, а это обычный русский текст\"}\n";
+        assertRejected(
+                german.getBytes(Charset.forName("windows-1252")), "2, column 11", "WINDOWS-1252");
+        assertRejected(
+                russian.getBytes(Charset.forName("windows-1251")), "2, column 10", "WINDOWS-1251");
+        assertRejected(
+                "{\"a\":\"Zürich\"}".getBytes(StandardCharsets.ISO_8859_1),
+                "1, column 8",
+                "WINDOWS-1252");
+        String nul = line + "{\"a\":\"\u0000\"}";
+        assertRejected(nul.getBytes(StandardCharsets.UTF_8), "2, column 7", "NUL");
+        assertRejected(new byte[] {'P', 'K', 3, 4, 20, 0}, "not text", "ZIP");
+    }
+
+    private static void assertRejected(byte[] file, String... said) {
+        assertThatThrownBy(() -> all(slow(file), null))
+                .isInstanceOf(CharConversionException.class)
+                .message()
+                .contains(said);
+    }
+
+    @Test
+    void whatIsDamagedIsNamedAndReadingGoesOnBehindIt() throws IOException {
+        String text =
+                """
+                [
+                  {"id": 1},
+                  {"id": 2, "in": {
+                    "broken": ]
+                  },
+                  {"id": 3} garbage,
+                  {"id": 4},
+                  no object,
+                  {"id": 5}\
+                """;
+        RecordReader records = RecordReader.of(new LookaheadReader(file(text)), null);
+        List<String> told = new ArrayList<>();
+        boolean isMore = true;
+        while (isMore) {
+            try {
+                RecordReader.Found found = records.next();
+                isMore = found != null;
+                told.add(found == null ? "end" : new String(found.json(), StandardCharsets.UTF_8));
+            } catch (ProblemException e) {
+                told.add(
+                        String.valueOf(e.getMessage()).replaceAll(":.*\\(", " (")
+                                + " to "
+                                + records.passOver());
+            }
+        }
+        assertThat(told)
+                .containsExactly(
+                        "{\"id\": 1}",
+                        "bad-line (line 4, column 15) to 5",
+                        "bad-line (line 6, column 13) to 6",
+                        "{\"id\": 4}",
+                        "bad-line (line 8, column 3) to 8",
+                        "{\"id\": 5}",
+                        "bad-line (line 1, column 1) to 9",
+                        "end");
+    }
+
+    @Test
+    void aRecordThatIsTooLongForTheMemoryIsNamedAndTheNextOneIsRead() throws IOException {
+        int most = 100_000;
+        String longOne = "x".repeat(3 * most);
+        String fits = "x".repeat(most - 20);
+        String objects =
+                "{\"a\":1}\n{\"a\":\"%s\"}\n{\"a\":\"%s\"}\n{\"a\":2}".formatted(longOne, fits);
+        String rows = "a\n1\n\"%s\"\n%s\n2".formatted(longOne, fits);
+        for (String text : List.of(objects, rows)) {
+            RecordReader records =
+                    RecordReader.of(
+                            new LookaheadReader(file(text), most), text.equals(rows) ? "a" : null);
+            assertThat(records.next()).isNotNull();
+            long line = text.equals(rows) ? 3 : 2;
+            assertThatThrownBy(records::next)
+                    .isInstanceOf(ProblemException.class)
+                    .hasMessageContaining(
+                            "line " + line + " begins a record of more than 100000 bytes");
+            assertThat(records.passOver()).isEqualTo(line);
+            assertThat(records.next()).isNotNull();
+            assertThat(records.next()).isNotNull();
+            assertThat(records.next()).isNull();
+        }
+    }
+}

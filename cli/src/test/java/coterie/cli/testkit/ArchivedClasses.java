@@ -1,0 +1,132 @@
+package coterie.cli.testkit;
+
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.WRITE;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.channels.FileChannel;
+import java.nio.channels.FileLock;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.spi.ToolProvider;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * The classes of this build with an archive of those that a node loads (AppCDS), as the launcher
+ * makes one. Tests start hundreds of processes, and it spares each a third of its start.
+ */
+public final class ArchivedClasses {
+
+    private static final Path DIRECTORY = Path.of("target", "archived-classes").toAbsolutePath();
+
+    private static final List<Path> ENTRIES =
+            Stream.of(System.getProperty("java.class.path").split(File.pathSeparator, 0))
+                    .map(Path::of)
+                    .toList();
+
+    public static final String CLASS_PATH =
+            ENTRIES.stream()
+                    .map(entry -> jar(entry).toString())
+                    .collect(Collectors.joining(File.pathSeparator));
+
+    /** A JVM with another class path or collector ignores it. */
+    public static final Path ARCHIVE = DIRECTORY.resolve("classes.jsa");
+
+    static {
+        try {
+            createIfOutdated();
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    private ArchivedClasses() {}
+
+    /** The command line of a JVM that starts quickly, up to the main class. */
+    public static List<String> java() {
+        return java("-XX:SharedArchiveFile=" + ARCHIVE);
+    }
+
+    private static List<String> java(String archiveFlag) {
+        return List.of(
+                ProcessHandle.current().info().command().orElseThrow(),
+                "--add-opens=java.base/java.nio=ALL-UNNAMED",
+                "--add-exports=java.base/sun.nio.ch=ALL-UNNAMED",
+                "--enable-native-access=ALL-UNNAMED",
+                "--sun-misc-unsafe-memory-access=allow",
+                "-Xmx256m",
+                "-XX:+UseSerialGC",
+                "-XX:TieredStopAtLevel=1",
+                "-Xlog:disable",
+                "-Xlog:all=error,cds*=off,aot*=off:stderr",
+                archiveFlag,
+                "-cp",
+                CLASS_PATH);
+    }
+
+    /** Directories are packed, because the JVM archives only classes that come from jars. */
+    private static Path jar(Path entry) {
+        return Files.isDirectory(entry)
+                ? DIRECTORY.resolve(ENTRIES.indexOf(entry) + ".jar")
+                : entry;
+    }
+
+    /** All JVMs that run tests share one archive: the first creates it, and the others wait. */
+    private static void createIfOutdated() throws IOException {
+        Path stamp = Files.createDirectories(DIRECTORY).resolve("stamp");
+        try (FileChannel lockFile = FileChannel.open(DIRECTORY.resolve("lock"), CREATE, WRITE);
+                FileLock _ = lockFile.lock()) {
+            String current = CLASS_PATH + "\n" + Runtime.version() + "\n" + lastModifiedMillis();
+            if (!Files.exists(stamp) || !Files.readString(stamp).equals(current)) {
+                Files.deleteIfExists(stamp);
+                ENTRIES.stream().filter(Files::isDirectory).forEach(ArchivedClasses::pack);
+                train();
+                Files.writeString(stamp, current);
+            }
+        }
+    }
+
+    private static long lastModifiedMillis() throws IOException {
+        long last = 0;
+        for (Path entry : ENTRIES.stream().filter(Files::exists).toList()) {
+            try (Stream<Path> files = Files.walk(entry)) {
+                last =
+                        files.mapToLong(file -> file.toFile().lastModified())
+                                .reduce(last, Math::max);
+            }
+        }
+        return last;
+    }
+
+    private static void pack(Path classes) {
+        String[] arguments = {"-c0f", jar(classes).toString(), "-C", classes.toString(), "."};
+        int status =
+                ToolProvider.findFirst("jar").orElseThrow().run(System.out, System.err, arguments);
+        assertThat(status).as("packing %s", classes).isZero();
+    }
+
+    private static void train() throws IOException {
+        Path log = DIRECTORY.resolve("training.log");
+        List<String> command = new ArrayList<>(java("-XX:ArchiveClassesAtExit=" + ARCHIVE));
+        String port = NodeUnderTest.freePorts(3).getFirst().toString();
+        command.addAll(List.of("coterie.cli.Main", "dev", "--http-port", port));
+        Files.deleteIfExists(ARCHIVE);
+        Path typed = Files.writeString(DIRECTORY.resolve("typed.txt"), "status\nquit\n");
+        Process training =
+                new ProcessBuilder(command)
+                        .redirectInput(typed.toFile())
+                        .redirectErrorStream(true)
+                        .redirectOutput(log.toFile())
+                        .start();
+        training.onExit().completeOnTimeout(training, 2, TimeUnit.MINUTES).join();
+        training.destroyForcibly();
+        assertThat(ARCHIVE).as(Files.readString(log)).exists();
+    }
+}

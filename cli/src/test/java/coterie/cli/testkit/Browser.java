@@ -1,0 +1,287 @@
+package coterie.cli.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.junit.jupiter.api.Assumptions.assumeTrue;
+
+import java.io.File;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.function.BooleanSupplier;
+import java.util.logging.Level;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.openqa.selenium.By;
+import org.openqa.selenium.Keys;
+import org.openqa.selenium.OutputType;
+import org.openqa.selenium.StaleElementReferenceException;
+import org.openqa.selenium.WebElement;
+import org.openqa.selenium.chrome.ChromeDriver;
+import org.openqa.selenium.chrome.ChromeDriverService;
+import org.openqa.selenium.chrome.ChromeOptions;
+import org.openqa.selenium.interactions.Actions;
+import org.openqa.selenium.logging.LogEntry;
+import org.openqa.selenium.logging.LogType;
+
+/** Chromium, used as a person would: things are found by the names that a screen reader says. */
+public final class Browser implements AutoCloseable {
+
+    private static final Path ROOT =
+            Path.of(Objects.requireNonNull(System.getProperty("coterie.root")));
+    private static final Path AXE = ROOT.resolve(".ci/console/node_modules/axe-core/axe.min.js");
+    private static final int MAX_TABS = 200;
+    private static final int WIDE = 1_280;
+    private static final int PHONE = 360;
+
+    private static final String FIND =
+            """
+            const name = (one) => one.ariaLabel ?? [...(one.labels?.[0] ?? one).childNodes]
+                .filter((node) => node instanceof Text).map((node) => node.data).join("");
+            return [...(document.querySelector("dialog[open]") ?? document)
+                .querySelectorAll("a, button, input, select, textarea, [role=slider]")]
+                .find((one) => name(one).trim() === arguments[0] && !one.disabled);
+            """;
+
+    /** What the page is used with. */
+    public enum Hands {
+        MOUSE,
+        KEYBOARD
+    }
+
+    private final ChromeDriver driver;
+    private Hands hands = Hands.MOUSE;
+
+    /** Skips the test on a machine without Chromium, but not in CI. */
+    public Browser() {
+        ChromeOptions options =
+                new ChromeOptions()
+                        .setBinary(onPath("chromium"))
+                        .addArguments(
+                                "--headless",
+                                "--disable-gpu",
+                                "--disable-quic",
+                                "--no-first-run",
+                                "--disable-background-networking",
+                                "--disable-component-update",
+                                "--disable-sync",
+                                "--host-resolver-rules=MAP *.test 127.0.0.1, MAP * ~NOTFOUND,"
+                                        + " EXCLUDE 127.0.0.1, EXCLUDE localhost");
+        if (System.getProperty("user.name").equals("root")) {
+            options.addArguments("--no-sandbox");
+        }
+        options.setCapability(
+                "goog:loggingPrefs", Map.of(LogType.BROWSER, Level.WARNING.getName()));
+        driver =
+                new ChromeDriver(
+                        new ChromeDriverService.Builder()
+                                .usingDriverExecutable(onPath("chromedriver"))
+                                .build(),
+                        options);
+        screen(WIDE, 800, "light");
+    }
+
+    public static File onPath(String program) {
+        Optional<File> found =
+                Pattern.compile(File.pathSeparator)
+                        .splitAsStream(Objects.requireNonNull(System.getenv("PATH")))
+                        .map(directory -> new File(directory, program))
+                        .filter(File::canExecute)
+                        .findFirst();
+        assumeTrue(found.isPresent() || System.getenv("CI") != null, program + " is not installed");
+        return found.orElseThrow();
+    }
+
+    public void use(Hands given) {
+        hands = given;
+    }
+
+    /** Loads a page again. */
+    public void open(String url) {
+        driver.get("about:blank");
+        driver.get(url);
+    }
+
+    public @Nullable Object run(String script, Object... arguments) {
+        return driver.executeScript(script, arguments);
+    }
+
+    /** Waits until a control of this name is there and enabled. */
+    public WebElement control(String name) {
+        await("there is a control '" + name + "'", () -> run(FIND, name) != null);
+        return (WebElement) Objects.requireNonNull(run(FIND, name));
+    }
+
+    public boolean offers(String name) {
+        return run(FIND, name) != null;
+    }
+
+    private void tabTo(WebElement control) {
+        for (int tabs = 0; !control.equals(driver.switchTo().activeElement()); tabs++) {
+            assertThat(tabs).as("tabs to reach a control").isLessThan(MAX_TABS);
+            keys(Keys.TAB);
+        }
+    }
+
+    void keys(CharSequence... keys) {
+        new Actions(driver).sendKeys(keys).perform();
+    }
+
+    public void press(String name) {
+        await(
+                "'" + name + "' is pressed",
+                () -> {
+                    WebElement control = control(name);
+                    if (hands == Hands.MOUSE) {
+                        control.click();
+                    } else {
+                        tabTo(control);
+                        keys(control.getTagName().equals("input") ? Keys.SPACE : Keys.ENTER);
+                    }
+                    return true;
+                });
+    }
+
+    public void type(String name, String text) {
+        WebElement control = control(name);
+        if (hands == Hands.MOUSE) {
+            control.click();
+        } else {
+            tabTo(control);
+        }
+        new Actions(driver)
+                .keyDown(Keys.CONTROL)
+                .sendKeys("a")
+                .keyUp(Keys.CONTROL)
+                .sendKeys(Keys.DELETE, text)
+                .perform();
+    }
+
+    /** Chooses an option with the arrow keys. */
+    public void choose(String name, String option) {
+        WebElement select = control(name);
+        await(
+                "there is an option '" + option + "'",
+                () -> select.getText().lines().anyMatch(option::equals));
+        select.sendKeys(Keys.HOME);
+        while (!option.equals(select.getDomProperty("value"))) {
+            select.sendKeys(Keys.ARROW_DOWN);
+        }
+    }
+
+    public void hover(String name) {
+        new Actions(driver).moveToElement(control(name)).perform();
+    }
+
+    public void confirm() {
+        driver.switchTo().alert().accept();
+    }
+
+    /** All that the page shows, with single blanks. */
+    public String text() {
+        return String.valueOf(run("return document.body.innerText")).replaceAll("[\\s\\h]+", " ");
+    }
+
+    public String text(String selector) {
+        return driver.findElement(By.cssSelector(selector)).getText();
+    }
+
+    /** Waits until the page shows a match of the pattern. */
+    public void sees(String pattern) {
+        Pattern wanted = Pattern.compile(pattern);
+        await("the page shows " + pattern, () -> wanted.matcher(text()).find());
+    }
+
+    private void await(String what, BooleanSupplier isSo) {
+        try {
+            PartitionableCluster.await(
+                    what,
+                    () -> {
+                        try {
+                            return isSo.getAsBoolean();
+                        } catch (StaleElementReferenceException _) {
+                            return false;
+                        }
+                    });
+        } catch (AssertionError e) {
+            throw new AssertionError("never: " + what + "; it shows: " + text() + complaints(), e);
+        }
+    }
+
+    private void screen(int width, int height, String scheme) {
+        driver.executeCdpCommand(
+                "Emulation.setDeviceMetricsOverride",
+                Map.of("width", width, "height", height, "deviceScaleFactor", 1, "mobile", false));
+        driver.executeCdpCommand(
+                "Emulation.setEmulatedMedia",
+                Map.of(
+                        "features",
+                        List.of(Map.of("name", "prefers-color-scheme", "value", scheme))));
+    }
+
+    /**
+     * Holds what is shown against the rules of accessibility, wide and light, and dark on a phone,
+     * and takes pictures of both.
+     */
+    public void inspect(String name) throws IOException {
+        screen(PHONE, 740, "dark");
+        assertThat(run("return document.documentElement.scrollWidth <= innerWidth"))
+                .as(name + " fits a phone")
+                .isEqualTo(true);
+        audit(name + "-phone");
+        fitPage(1_250);
+        audit(name);
+        screen(WIDE, 800, "light");
+    }
+
+    /** Saves the whole page as a screenshot of the manual. */
+    public void illustrate(String name) throws IOException {
+        fitPage(2_000);
+        run("document.activeElement.blur(); scrollTo(0, 0)");
+        save(ROOT.resolve("docs/console").resolve(name + ".png"));
+    }
+
+    private void fitPage(int maxHeight) {
+        screen(WIDE, 400, "light");
+        Object height = Objects.requireNonNull(run("return document.documentElement.scrollHeight"));
+        screen(WIDE, Math.clamp((Long) height, 560, maxHeight), "light");
+    }
+
+    private void save(Path picture) throws IOException {
+        Files.createDirectories(picture.resolveSibling(""));
+        Files.write(picture, driver.getScreenshotAs(OutputType.BYTES));
+    }
+
+    private void audit(String name) throws IOException {
+        save(Path.of("target", "console", name + ".png"));
+        if (Files.exists(AXE) || System.getenv("CI") != null) {
+            if (run("return window.axe && 1") == null) {
+                run(Files.readString(AXE));
+            }
+            assertThat(
+                            driver.executeAsyncScript(
+                                    """
+                                    axe.run({preload: false, resultTypes: ["violations"]}).then((found) => arguments[0](
+                                        found.violations.map((one) => one.id + ": " + one.nodes[0].html).join("; ")));
+                                    """))
+                    .as(name)
+                    .isEqualTo("");
+        }
+    }
+
+    /** Exceptions and breaches of the content security policy since the last call. */
+    public List<String> complaints() {
+        return driver.manage().logs().get(LogType.BROWSER).getAll().stream()
+                .map(LogEntry::getMessage)
+                .filter(message -> !message.contains("Failed to load resource"))
+                .toList();
+    }
+
+    @Override
+    public void close() {
+        driver.quit();
+    }
+}

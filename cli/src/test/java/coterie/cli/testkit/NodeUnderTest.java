@@ -1,0 +1,221 @@
+package coterie.cli.testkit;
+
+import java.io.BufferedReader;
+import java.io.File;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.net.InetAddress;
+import java.net.ServerSocket;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+
+/** A process of its own that runs {@code coterie serve}. */
+public final class NodeUnderTest implements AutoCloseable {
+
+    private static final long TIMEOUT_SECONDS = 60;
+    private static final int PORTS = 5_000;
+
+    /**
+     * Each of the three processes that run tests has its own range, with room for a dev cluster's
+     * peers above it.
+     */
+    private static final int MIN_PORT =
+            switch (System.getProperty("coterie.fork", "")) {
+                case "fork-2" -> 20_000;
+                case "fork-3" -> 26_000;
+                default -> 14_000;
+            };
+
+    private static final AtomicInteger nextPort =
+            new AtomicInteger((int) (System.nanoTime() / 1_000 % PORTS));
+
+    private final Process process;
+    private final Path errors;
+    private final BufferedReader out;
+    private final String arguments;
+    private boolean isLogCopied;
+
+    private NodeUnderTest(Process process, Path errors, String arguments) {
+        this.arguments = arguments;
+        this.process = process;
+        this.errors = errors;
+        this.out = process.inputReader(StandardCharsets.UTF_8);
+    }
+
+    public static NodeUnderTest start(Path directory, String... arguments) {
+        return start(directory, List.of(), arguments);
+    }
+
+    /** Starts one whose Java is told more. */
+    public static NodeUnderTest start(
+            Path directory, List<String> javaOptions, String... arguments) {
+        return start(directory, javaOptions, Map.of(), arguments);
+    }
+
+    public static NodeUnderTest start(
+            Path directory,
+            List<String> javaOptions,
+            Map<String, String> variables,
+            String... arguments) {
+        List<String> command = new ArrayList<>(ArchivedClasses.java());
+        command.addAll(javaOptions);
+        command.add("coterie.cli.Main");
+        command.addAll(List.of(arguments));
+        try {
+            Path errors = Files.createTempFile(directory, "stderr", ".txt");
+            ProcessBuilder builder = new ProcessBuilder(command);
+            builder.environment().putAll(variables);
+            Process process =
+                    builder.redirectError(errors.toFile())
+                            .redirectInput(new File("/dev/null"))
+                            .start();
+            return new NodeUnderTest(process, errors, String.join(" ", arguments));
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /**
+     * Ports in a row that nobody listens on, never the same twice. They lie below those that the
+     * system gives to outgoing connections, so that none of these takes one before its node does.
+     */
+    public static List<Integer> freePorts(int count) {
+        while (true) {
+            int first = MIN_PORT + Math.floorMod(nextPort.getAndAdd(count), PORTS - count);
+            List<Integer> ports = IntStream.range(first, first + count).boxed().toList();
+            if (ports.stream().allMatch(NodeUnderTest::isFree)) {
+                return ports;
+            }
+        }
+    }
+
+    private static boolean isFree(int port) {
+        try (ServerSocket socket = new ServerSocket(port, 1, InetAddress.getLoopbackAddress())) {
+            return socket.isBound();
+        } catch (IOException taken) {
+            return false;
+        }
+    }
+
+    /** The next line on its standard output. */
+    public String line() {
+        try {
+            return CompletableFuture.supplyAsync(this::readLine)
+                    .get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
+        } catch (Exception e) {
+            throw new IllegalStateException("no line came; on standard error: " + errors(), e);
+        }
+    }
+
+    private String readLine() {
+        try {
+            String line = out.readLine();
+            return line == null ? "(end of output) " + errors() : line;
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    public String errors() {
+        try {
+            return Files.readString(errors);
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        }
+    }
+
+    /** As {@code kill -9}. */
+    public void kill() {
+        process.destroyForcibly();
+        exitStatus();
+    }
+
+    /** As {@code kill -STOP}: it stands still, and its connections stay open. */
+    public void pause() {
+        signal("-STOP");
+    }
+
+    /** As {@code kill -CONT}. */
+    public void resume() {
+        signal("-CONT");
+    }
+
+    private void signal(String name) {
+        try {
+            String pid = Long.toString(process.pid());
+            Process signal = new ProcessBuilder("kill", name, pid).inheritIO().start();
+            if (signal.waitFor() != 0) {
+                throw new IllegalStateException("kill " + name + " " + pid + " failed");
+            }
+        } catch (IOException e) {
+            throw new UncheckedIOException(e);
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+            throw new IllegalStateException(e);
+        }
+    }
+
+    /** As {@code kill}. */
+    public void terminate() {
+        process.destroy();
+    }
+
+    public int exitStatus() {
+        try {
+            if (process.waitFor(TIMEOUT_SECONDS, TimeUnit.SECONDS)) {
+                copyLog();
+                return process.exitValue();
+            }
+        } catch (InterruptedException e) {
+            Thread.currentThread().interrupt();
+        }
+        throw new IllegalStateException("the process did not end; on standard error: " + errors());
+    }
+
+    /** Adds the log to the test's own, which is printed if the test fails. */
+    private void copyLog() {
+        if (!isLogCopied && Files.exists(errors)) {
+            isLogCopied = true;
+            System.err.println("--- coterie " + arguments + "\n" + errors());
+        }
+    }
+
+    @Override
+    public void close() {
+        kill();
+    }
+
+    /** What Linux and the JVM say that a process holds. */
+    public record Footprint(long liveHeapMiB, long residentMiB, long descriptors) {}
+
+    /** After a full collection; mapped files are left out of what is resident. */
+    public Footprint footprint() throws IOException {
+        Path proc = Path.of("/proc/" + process.pid());
+        Process jcmd =
+                new ProcessBuilder(
+                                System.getProperty("java.home") + "/bin/jcmd",
+                                "" + process.pid(),
+                                "GC.class_histogram")
+                        .start();
+        String total =
+                new String(jcmd.getInputStream().readAllBytes(), StandardCharsets.UTF_8).strip();
+        String resident =
+                Files.readString(proc.resolve("status"))
+                        .replaceFirst("(?s).*RssAnon:\\s*(\\d+).*", "$1");
+        try (Stream<Path> open = Files.list(proc.resolve("fd"))) {
+            return new Footprint(
+                    Long.parseLong(total.substring(total.lastIndexOf(' ') + 1)) >> 20,
+                    Long.parseLong(resident) >> 10,
+                    open.count());
+        }
+    }
+}

@@ -1,0 +1,41 @@
+package coterie.cli.testkit;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.DynamoClient;
+
+/** Tables whose partition key is {@code p}, with the index {@code by-g}. */
+public final class TestTables {
+
+    private TestTables() {}
+
+    public static void create(ApiClient api, String name, int items) {
+        DynamoClient client = new DynamoClient(api);
+        client.call(
+                "CreateTable",
+                """
+                {"TableName":"%s","BillingMode":"PAY_PER_REQUEST",
+                 "KeySchema":[{"AttributeName":"p","KeyType":"HASH"}],
+                 "AttributeDefinitions":[
+                  {"AttributeName":"p","AttributeType":"N"},{"AttributeName":"g","AttributeType":"S"}],
+                 "GlobalSecondaryIndexes":[{"IndexName":"by-g","Projection":{"ProjectionType":"ALL"},
+                  "KeySchema":[{"AttributeName":"g","KeyType":"HASH"}]}]}
+                """
+                        .formatted(name));
+        for (int i = 0; i < items; i++) {
+            client.call("PutItem", "{\"TableName\":\"" + name + "\"," + line(i).substring(1));
+        }
+    }
+
+    /** An item as a line of an export. */
+    public static String line(int number) {
+        return "{\"Item\":{\"p\":{\"N\":\"" + number + "\"},\"g\":{\"S\":\"café\"}}}\n";
+    }
+
+    /** Counts through the index, which needs both the entries and the items. */
+    public static int count(ApiClient api, String name) {
+        return new DynamoClient(api)
+                .call("Scan", DynamoClient.object().put("TableName", name).put("IndexName", "by-g"))
+                .path("Count")
+                .asInt();
+    }
+}

@@ -1,0 +1,215 @@
+package coterie.cli.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.fasterxml.jackson.databind.JsonNode;
+import com.fasterxml.jackson.databind.node.ObjectNode;
+import coterie.cli.api.ApiClient;
+import coterie.cli.api.KeySpacePath;
+import coterie.cli.api.ResponseJson;
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.config.Settings;
+import coterie.ring.property.Gen;
+import coterie.ring.property.Property;
+import coterie.server.HostContext;
+import coterie.server.LocalCluster;
+import java.nio.charset.Charset;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** What goes out of a bucket comes in again as it was. */
+class ExportImportTest {
+
+    private static final List<Charset> CHARSETS = List.copyOf(Charset.availableCharsets().values());
+
+    private static final List<String> JSON =
+            List.of(
+                    "\"remember the milk\"",
+                    "\"\"",
+                    "\"a \\\"quoted\\\" \\\\ \\u00fc, ü and 😀\"",
+                    "0",
+                    "-0",
+                    "1.10",
+                    "12345678901234567890.10e-7",
+                    "true",
+                    "null",
+                    "[]",
+                    "[1, \"}\", {\"json\": \",\"}]",
+                    "{}",
+                    "{\"json\":{\"siblings\":[{\"text\":\"\"}]},\n \"b\":\t1}",
+                    "{\"twice\":1,\"twice\":2}");
+
+    @TempDir private static Path directory;
+
+    private static LocalCluster cluster;
+    private static ApiClient client;
+
+    private final AtomicInteger examples = new AtomicInteger();
+
+    @BeforeAll
+    static void startCluster() throws Exception {
+        HostContext host =
+                new HostContext(
+                        1,
+                        "test",
+                        broken -> {
+                            throw new IllegalStateException(broken);
+                        });
+        cluster =
+                new LocalCluster(
+                        1,
+                        NodeUnderTest.freePorts(1).getFirst(),
+                        Files.createDirectory(directory.resolve("cluster")),
+                        Settings.defaults(),
+                        host);
+        cluster.start();
+        client = new ApiClient(cluster.urls().getFirst());
+    }
+
+    @AfterAll
+    static void stopCluster() throws Exception {
+        cluster.stop();
+    }
+
+    /** A value with its type; without bytes a delete. */
+    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    private record Written(String type, byte @Nullable [] bytes) {
+        @Override
+        public String toString() {
+            return type + " " + (bytes == null ? "deleted" : HexFormat.of().formatHex(bytes));
+        }
+
+        static Written from(SplittableGenerator random) {
+            return switch (random.nextInt(8)) {
+                case 0, 1, 2 -> {
+                    Gen<String> blanks = Gen.texts(" \t\r\n", 0, 2);
+                    String around = random.nextBoolean() ? "" : blanks.from(random);
+                    String json = Gen.oneOf(JSON).from(random) + around;
+                    yield new Written(
+                            random.nextBoolean() ? "application/json" : "application/geo+json; v=1",
+                            (blanks.from(random) + json).getBytes(StandardCharsets.UTF_8));
+                }
+                case 3, 4, 5 -> {
+                    Charset charset = Gen.oneOf(CHARSETS).from(random);
+                    String text = Gen.texts("az \r\n\"\\\u0000äß€漢字ん한😀", 0, 9).from(random);
+                    yield new Written(
+                            "text/plain; charset=" + charset.name(),
+                            charset.canEncode()
+                                    ? text.getBytes(charset)
+                                    : Gen.bytes(0, 9).from(random));
+                }
+                case 6 -> new Written("text/plain", Gen.bytes(0, 9).from(random));
+                default -> new Written("image/png", Gen.bytes(0, 99).from(random));
+            };
+        }
+    }
+
+    /** A key, and what is written to it side by side. */
+    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    private record Entry(byte[] key, List<Written> values) {
+        @Override
+        public String toString() {
+            return HexFormat.of().formatHex(key) + " = " + values;
+        }
+
+        static Entry from(SplittableGenerator random) {
+            List<Written> values = new ArrayList<>(Gen.lists(Written::from, 1, 3).from(random));
+            if (values.size() == 3) {
+                values.set(random.nextInt(3), new Written("", null));
+            }
+            return new Entry(Gen.bytes(1, 12).from(random), values);
+        }
+
+        void write(String bucket) {
+            String path = KeySpacePath.ORDINARY.path(bucket, key);
+            Map<String, String> text = Map.of("Content-Type", "text/plain");
+            String before = client.request("PUT", path, text, new byte[0]).successful().context();
+            for (Written value : values) {
+                Map<String, String> headers =
+                        Map.of(
+                                "Content-Type",
+                                value.type(),
+                                "Coterie-Context",
+                                String.valueOf(before));
+                String method = value.bytes() == null ? "DELETE" : "PUT";
+                client.request(method, path, headers, value.bytes()).successful();
+            }
+        }
+    }
+
+    private static Ended run(String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--url");
+        all.add(cluster.urls().getFirst());
+        return Ended.of(all.toArray(String[]::new));
+    }
+
+    /** What a key holds, without what is new in each place. */
+    private static List<String> siblings(String bucket, byte[] key) {
+        Map<String, String> headers = Map.of("Accept", ApiClient.OBJECT_DOCUMENT);
+        JsonNode document =
+                ResponseJson.parse(
+                        client.request(
+                                        "GET",
+                                        KeySpacePath.ORDINARY.path(bucket, key),
+                                        headers,
+                                        null)
+                                .successful()
+                                .body());
+        List<String> siblings = new ArrayList<>();
+        for (JsonNode sibling : document.get("siblings")) {
+            ((ObjectNode) sibling).remove(List.of("dot", "writtenAt"));
+            siblings.add(sibling.toString());
+        }
+        return siblings.stream().sorted().toList();
+    }
+
+    @Test
+    void importingWhatWasExportedRestoresEveryKeyAndValueAndChangesNothingElse() {
+        Property.forAll(
+                120,
+                Gen.lists(Entry::from, 1, 8),
+                entries -> {
+                    String from = "from" + examples.incrementAndGet();
+                    String to = "to" + examples.get();
+                    entries.forEach(entry -> entry.write(from));
+                    Ended exported = run("export", from);
+                    assertThat(exported.status()).as(exported.err()).isZero();
+                    Path file = Files.writeString(directory.resolve(from), exported.out());
+
+                    assertThat(run("import", from, file.toString()).err())
+                            .contains(": 0 stored, " + exported.out().lines().count());
+                    Ended imported = run("import", to, file.toString());
+                    assertThat(imported.status()).as(imported.err()).isZero();
+                    for (Entry entry : entries) {
+                        assertRestored(entry, from, to);
+                    }
+                    assertThat(run("import", to, file.toString()).err()).contains(": 0 stored, ");
+                    assertThat(run("keys", to).out()).isEqualTo(run("keys", from).out());
+                });
+    }
+
+    private static void assertRestored(Entry entry, String from, String to) {
+        assertThat(siblings(to, entry.key())).isEqualTo(siblings(from, entry.key()));
+        ApiClient.ApiResponse before = client.get(KeySpacePath.ORDINARY.path(from, entry.key()));
+        ApiClient.ApiResponse after = client.get(KeySpacePath.ORDINARY.path(to, entry.key()));
+        assertThat(after.status()).isEqualTo(before.status());
+        if (before.status() == 200) {
+            assertThat(after.body()).isEqualTo(before.body());
+            assertThat(after.contentType()).isEqualTo(before.contentType());
+        }
+    }
+}

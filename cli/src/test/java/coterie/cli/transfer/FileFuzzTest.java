@@ -1,0 +1,119 @@
+package coterie.cli.transfer;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.ProblemException;
+import coterie.cli.records.GzipMembers;
+import coterie.cli.records.LookaheadReader;
+import coterie.cli.records.RecordReader;
+import coterie.config.InvalidSettingException;
+import coterie.config.NodeIdentity;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import coterie.ring.property.Fuzz;
+import java.io.BufferedInputStream;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.CharConversionException;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.io.RandomAccessFile;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.stream.Stream;
+import java.util.zip.GZIPOutputStream;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Whatever an operator's file holds is taken, or rejected in words. */
+@Tag("fuzzing")
+class FileFuzzTest {
+
+    private static void fuzzImport(@Nullable String keyField, String... sound) {
+        Fuzz.texts(
+                Stream.of(sound).map(text -> text.replace("'", "\"")).toList(),
+                text -> {
+                    RecordReader records =
+                            RecordReader.of(
+                                    new LookaheadReader(
+                                            new ByteArrayInputStream(text.getBytes(ISO_8859_1))),
+                                    keyField);
+                    for (RecordReader.Found found = records.next();
+                            found != null;
+                            found = records.next()) {
+                        ImportedLine.read(found.json(), found.line(), keyField);
+                    }
+                },
+                ProblemException.class,
+                IOException.class);
+    }
+
+    @Test
+    void importsAreReadOrRejected() {
+        fuzzImport("id", "id,name\r\n1,'a,''b'\r\n2,c\r\n", "id;n\n1;2\n");
+        fuzzImport("a.b", "[{'a':{'b':1}},\n {'a':{'b':'\\u00fc'}}]", "{'a.b':true}\n");
+        fuzzImport(
+                null,
+                "{'key':'%41','siblings':[{'json':[1]},{'base64':'AA=='}, "
+                        + "{'contentType':'text/plain','text':'x'},{'deleted':true}]}\n");
+    }
+
+    @Test
+    void settingsAreReadOrRejected(@TempDir Path directory) throws IOException {
+        String sound =
+                "id: n1\ndata: d\ncluster: {n1: '[::1]:9'}\npartitions: 8\nhints:\n  max-age: 1h\n  "
+                        + "max-bytes: 2MiB\n  enabled: no\n";
+        Path path = directory.resolve("node.yaml");
+        try (RandomAccessFile file = new RandomAccessFile(path.toFile(), "rw")) {
+            Fuzz.texts(
+                    List.of(sound),
+                    text -> {
+                        file.seek(0);
+                        file.writeBytes(text);
+                        file.setLength(text.length());
+                        SettingSources sources = new SettingSources().file(path);
+                        Settings.from(sources);
+                        NodeIdentity.from(sources);
+                    },
+                    InvalidSettingException.class);
+        }
+    }
+
+    @Test
+    void packedFilesAreReadOrRejected() throws IOException {
+        ByteArrayOutputStream members = new ByteArrayOutputStream();
+        for (String text : List.of("id\n", "1\n".repeat(50))) {
+            try (OutputStream member = new GZIPOutputStream(members)) {
+                member.write(text.getBytes(ISO_8859_1));
+            }
+        }
+        Fuzz.bytes(
+                _ -> members.toByteArray(),
+                bytes -> {
+                    try (var packed =
+                            new GzipMembers(
+                                    new BufferedInputStream(new ByteArrayInputStream(bytes)))) {
+                        packed.transferTo(OutputStream.nullOutputStream());
+                    }
+                },
+                CharConversionException.class);
+    }
+
+    @Test
+    void anExportsIndexIsReadOrRejected() {
+        String sound =
+                "{'cluster':'c','properties':{'b':{'n':2}},'parts':[{'bucket':'b','strong':true}],"
+                        + "'lengths':[7],'after':null,'bytes':0}";
+        Fuzz.bytes(
+                _ -> sound.replace("'", "\"").getBytes(ISO_8859_1),
+                bytes -> {
+                    ExportIndex export = ExportIndex.read(bytes, Path.of("index"));
+                    assertThat(export.done()).isBetween(0, export.parts().size());
+                    export.parts().forEach(part -> assertThat(part.bucket()).isNotNull());
+                },
+                ProblemException.class);
+    }
+}

@@ -1,0 +1,187 @@
+package coterie.cli.transfer;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.cli.api.ApiClient;
+import coterie.cli.testkit.Ended;
+import coterie.cli.testkit.NodeUnderTest;
+import coterie.config.Setting;
+import coterie.config.SettingSources;
+import coterie.config.Settings;
+import coterie.ring.NodeId;
+import coterie.server.HostContext;
+import coterie.server.LocalCluster;
+import java.io.IOException;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * What becomes of a file's records, run against a cluster of three nodes in this process. They
+ * repair nothing of their own accord.
+ */
+class ImportTest {
+
+    @TempDir private static Path directory;
+
+    private static LocalCluster cluster;
+
+    @BeforeAll
+    static void startCluster() throws Exception {
+        HostContext host =
+                new HostContext(
+                        1,
+                        "test",
+                        broken -> {
+                            throw new IllegalStateException(broken);
+                        });
+        cluster =
+                new LocalCluster(
+                        3,
+                        NodeUnderTest.freePorts(3).getFirst(),
+                        Files.createDirectory(directory.resolve("cluster")),
+                        Settings.from(
+                                new SettingSources()
+                                        .flag(Setting.HINTS_ENABLED, "false")
+                                        .flag(Setting.ANTI_ENTROPY_ENABLED, "false")),
+                        host);
+        cluster.start();
+    }
+
+    @AfterAll
+    static void stopCluster() throws Exception {
+        cluster.stop();
+    }
+
+    private static Ended run(String... arguments) {
+        List<String> all = new ArrayList<>(List.of(arguments));
+        all.add("--url");
+        all.add(cluster.urls().getFirst());
+        return Ended.of(all.toArray(String[]::new));
+    }
+
+    private static Ended imported(String bucket, String text, String... options)
+            throws IOException {
+        Path file = Files.writeString(directory.resolve(bucket), text);
+        List<String> all = new ArrayList<>(List.of("import", bucket, file.toString()));
+        all.addAll(List.of(options));
+        return run(all.toArray(String[]::new));
+    }
+
+    private static String got(String bucket, String key) {
+        return run("get", bucket, key).out();
+    }
+
+    @Test
+    void aKeyIsTheCharactersOfAFieldHoweverDeepItLies() throws IOException {
+        String objects =
+                """
+                {"_id":{"$oid":"65a"},"a.b":1.10}
+                {"_id":{"$oid":5e3},"a.b":"x","a":{"b":"y"}}
+                """;
+        assertThat(imported("deep", objects, "--key-field", "_id.$oid").status()).isZero();
+        assertThat(run("keys", "deep").out()).isEqualTo("5e3\n65a\n");
+        assertThat(imported("dotted", objects, "--key-field", "a.b").status()).isZero();
+        assertThat(run("keys", "dotted").out()).isEqualTo("1.10\nx\n");
+        assertThat(imported("none", objects, "--key-field", "_id").err())
+                .contains("bad-line: line 1 has no field '_id'");
+    }
+
+    @Test
+    void ofLinesWithTheSameKeyTheLastOneWinsAndNoneBecomesASibling() throws IOException {
+        byte[] quick = "{\"r\":1,\"w\":1}".getBytes(StandardCharsets.UTF_8);
+        new ApiClient(cluster.urls().getFirst())
+                .request(
+                        "PUT",
+                        "/v1/buckets/again",
+                        Map.of("Content-Type", "application/json"),
+                        quick)
+                .successful();
+        StringBuilder lines = new StringBuilder();
+        for (int i = 0; i < 400; i++) {
+            lines.append("{\"id\":" + i % 8 + ",\"n\":" + i + "}\n");
+        }
+        assertThat(imported("again", lines.toString(), "--key-field", "id").status()).isZero();
+        for (int key = 0; key < 8; key++) {
+            assertThat(got("again", String.valueOf(key)))
+                    .isEqualTo("{\"id\":" + key + ",\"n\":" + (392 + key) + "}");
+        }
+    }
+
+    @Test
+    void aRejectedLineIsNamedAndTheImportGoesOnIfItIsTold() throws IOException {
+        String lines =
+                """
+                {"id":"first"}
+                {"id":"%s"}
+                {"id":
+                {"name":"no id"}
+                {"id":"last"}
+                """
+                        .formatted("x".repeat(401));
+        Ended stopped = imported("stopped", lines, "--key-field", "id");
+        assertThat(stopped.status()).isEqualTo(1);
+        assertThat(stopped.err()).contains("key-too-long: ", "(line 2)");
+        assertThat(run("keys", "stopped").out()).isEqualTo("first\n");
+
+        Ended ended = imported("goes-on", lines, "--key-field", "id", "--continue");
+        assertThat(ended.status()).isEqualTo(1);
+        assertThat(ended.err().lines().sorted())
+                .hasSize(4)
+                .satisfiesExactly(
+                        summary ->
+                                assertThat(summary)
+                                        .isEqualTo("imported 2: 2 stored, 0 unchanged, 3 refused"),
+                        line -> assertThat(line).startsWith("refused bad-line: line 3 is not JSON"),
+                        line ->
+                                assertThat(line)
+                                        .startsWith("refused bad-line: line 4 has no field"),
+                        line ->
+                                assertThat(line)
+                                        .startsWith("refused key-too-long: ")
+                                        .endsWith("(line 2)"));
+        assertThat(run("keys", "goes-on").out()).isEqualTo("first\nlast\n");
+    }
+
+    @Test
+    void anObjectOnSeveralLinesIsStoredOnOneAndAnyOtherAsItStands() throws IOException {
+        assertThat(
+                        imported(
+                                        "layout",
+                                        "[{\r\n  \"id\": 1,\r\n  \"t\": \"a  b \\\" {\"\r\n}, {\"id\": 2}]",
+                                        "--key-field",
+                                        "id")
+                                .status())
+                .isZero();
+        assertThat(got("layout", "1")).isEqualTo("{\"id\":1,\"t\":\"a  b \\\" {\"}");
+        assertThat(got("layout", "2")).isEqualTo("{\"id\": 2}");
+    }
+
+    @Test
+    void anExportThroughANodeThatHasJustComeBackHasWhatItMissed() throws Exception {
+        NodeId first = new NodeId("n1");
+        cluster.kill(first);
+        for (int i = 10; i < 30; i++) {
+            Ended put = Ended.of("put", "missed", "k" + i, "x", "--url", cluster.urls().get(1));
+            assertThat(put.status()).as(put.err()).isZero();
+        }
+        cluster.start(first);
+
+        assertThat(run("export", "missed").out().lines()).hasSize(20);
+    }
+
+    @Test
+    void keysStandOnALineEach() {
+        run("put", "lines", "a%0Ab", "x");
+        run("put", "lines", "a%0D%E2%80%A8b", "x");
+        assertThat(run("keys", "lines").out()).isEqualTo("a%0Ab\na%0D%E2%80%A8b\n");
+        assertThat(got("lines", "a%0D%E2%80%A8b")).isEqualTo("x");
+    }
+}

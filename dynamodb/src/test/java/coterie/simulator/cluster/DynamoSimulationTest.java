@@ -1,0 +1,71 @@
+package coterie.simulator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.shard.Event;
+import coterie.replication.testkit.Seeds;
+import java.util.ArrayList;
+import java.util.EnumSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** The DynamoDB API on real nodes, with ring changes, restored directories and all failures. */
+class DynamoSimulationTest {
+    private static final Seeds CI_SEEDS = new Seeds(1, 4);
+    private static final int LONG_SEEDS = 100;
+
+    private static void run(Seeds seeds) {
+        List<String> violations = new ArrayList<>();
+        Map<String, Integer> successes = new TreeMap<>();
+        Set<Event> seen = EnumSet.noneOf(Event.class);
+        Set<CoverageEvent> mishaps = EnumSet.noneOf(CoverageEvent.class);
+        for (long seed : seeds) {
+            List<DynamoPlot> plots = new ArrayList<>();
+            Simulation.Result result =
+                    Simulation.runUntilHealing(
+                            ExpirySimulationTest.scenario(seed),
+                            (_, _, _) -> {},
+                            script -> {
+                                plots.add(new DynamoPlot(script.cluster(), successes));
+                                plots.getFirst().start();
+                                script.after(40_000, () -> {});
+                            });
+            plots.getFirst().finish().forEach(one -> violations.add("seed " + seed + ": " + one));
+            seen.addAll(result.marks().keySet());
+            mishaps.addAll(result.mishaps());
+        }
+
+        assertThat(violations).isEmpty();
+        assertThat(
+                        Stream.of(
+                                "PutItem",
+                                "GetItem",
+                                "by-g",
+                                "by-h",
+                                "TransactWriteItems",
+                                "TransactGetItems",
+                                "Scan"))
+                .as("%s", successes)
+                .allMatch(kind -> successes.get(kind) > seeds.count());
+        assertThat(seen).contains(Event.REPLICA_MADE);
+        assertThat(mishaps).contains(CoverageEvent.DISK_PUT_BACK);
+    }
+
+    @Test
+    @Tag("ci")
+    void itemsAndIndexesAreLinearizableAndTransactionsAreAtomic() {
+        run(CI_SEEDS);
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("strong-keys")
+    void theSameHoldsForManySeeds() {
+        run(Seeds.ofLongRun(LONG_SEEDS));
+    }
+}

@@ -1,0 +1,33 @@
+package coterie.replication.membership;
+
+import coterie.consensus.Bytes;
+import coterie.consensus.Snapshot;
+import coterie.consensus.Voters;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.ring.NodeId;
+import java.util.List;
+
+/** Builds the initial snapshot and voter set of a new cluster's metadata log. */
+public final class BootstrapSnapshot {
+
+    private BootstrapSnapshot() {}
+
+    /**
+     * The log's beginning, the same for all founders who were told the same.
+     *
+     * @param initial the state before the first command
+     * @param maxVoters an odd number
+     */
+    public static Snapshot snapshot(ClusterMetadata initial, int maxVoters) {
+        List<NodeId> initialMembers = List.copyOf(initial.membership().states().keySet());
+        Bytes state = Bytes.copyOf(MetadataCodec.encode(initial));
+        return Snapshot.initial(Voters.initial(voters(initialMembers, maxVoters)), state);
+    }
+
+    /** The largest odd number of them, up to the most; an even one bears no more failures. */
+    static List<NodeId> voters(List<NodeId> initialMembers, int most) {
+        int count = Math.min(most, initialMembers.size());
+        return initialMembers.subList(0, count % 2 == 0 ? count - 1 : count);
+    }
+}

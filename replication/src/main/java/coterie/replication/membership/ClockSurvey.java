@@ -1,0 +1,79 @@
+package coterie.replication.membership;
+
+import coterie.replication.shard.ClusterClock.Reading;
+import coterie.ring.MemberState;
+import coterie.ring.NodeId;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The leader's table of the members' wall clocks, from which it derives cluster time. A majority of
+ * the members that store data must agree, so a minority of wrong clocks cannot move the time,
+ * however wrong they are.
+ */
+final class ClockSurvey {
+    /** The largest difference between clocks that agree. */
+    static final long AGREEMENT_MILLIS = 2_000;
+
+    private final Map<NodeId, Reading> clocks = new TreeMap<>();
+
+    /** A member has reported its wall clock, or {@link Value#NO_TIME}. */
+    void heard(NodeId member, long wallMillis, long nowNanos) {
+        if (wallMillis == Value.NO_TIME) {
+            clocks.remove(member);
+        } else {
+            clocks.put(member, new Reading(wallMillis, nowNanos));
+        }
+    }
+
+    /** The median of the majority that agrees best, or {@link Value#NO_TIME} if none agrees. */
+    long clusterMillis(SortedMap<NodeId, MemberState> members, long maxAgeNanos, long nowNanos) {
+        clocks.keySet().retainAll(members.keySet());
+        clocks.values().removeIf(clock -> nowNanos - clock.atNanos() > maxAgeNanos);
+        List<NodeId> counted = counted(members);
+        long[] times =
+                counted.stream()
+                        .map(clocks::get)
+                        .filter(Objects::nonNull)
+                        .mapToLong(clock -> clock.millisAt(nowNanos))
+                        .sorted()
+                        .toArray();
+        int majority = counted.size() / 2 + 1;
+        long median = Value.NO_TIME;
+        long bestSpread = AGREEMENT_MILLIS + 1;
+        for (int first = 0; first + majority <= times.length; first++) {
+            long spread = times[first + majority - 1] - times[first];
+            if (spread < bestSpread) {
+                bestSpread = spread;
+                median = times[first + majority / 2];
+            }
+        }
+        return median;
+    }
+
+    /**
+     * Standbys, joining and removed members may be absent for long, so they never enlarge the
+     * majority. One of them breaks the tie among an even number, so that two nodes and a standby
+     * survive a failure.
+     */
+    private List<NodeId> counted(SortedMap<NodeId, MemberState> members) {
+        List<NodeId> counted = new ArrayList<>();
+        members.forEach((member, state) -> {
+            if (state == MemberState.ACTIVE || state == MemberState.LEAVING) {
+                counted.add(member);
+            }
+        });
+        if (counted.size() % 2 == 0) {
+            clocks.keySet().stream()
+                    .filter(member -> !counted.contains(member))
+                    .findFirst()
+                    .ifPresent(counted::add);
+        }
+        return counted;
+    }
+}

@@ -1,0 +1,36 @@
+package coterie.replication.membership;
+
+import coterie.consensus.LogState;
+import coterie.consensus.ReplicatedLog;
+import coterie.consensus.StateMachine;
+import coterie.replication.membership.paxos.DurableStateCodec;
+import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.shard.Environment;
+import coterie.ring.NodeId;
+
+/** The consensus protocol behind the metadata log, and the encoding of its durable state. */
+public interface ConsensusProtocol {
+    /** That of every node outside the simulator. */
+    ConsensusProtocol PAXOS =
+            new ConsensusProtocol() {
+                @Override
+                public ReplicatedLog open(
+                        NodeId self,
+                        LogState found,
+                        StateMachine machine,
+                        Environment environment) {
+                    return PaxosLog.open(
+                            self, found, machine, environment.random(), environment.nanos());
+                }
+
+                @Override
+                public byte[] encode(LogState state) {
+                    return DurableStateCodec.encode(state);
+                }
+            };
+
+    /** A node's part, as it goes on from what its disk holds. */
+    ReplicatedLog open(NodeId self, LogState found, StateMachine machine, Environment environment);
+
+    byte[] encode(LogState state);
+}

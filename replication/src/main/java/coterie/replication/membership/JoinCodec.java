@@ -1,0 +1,149 @@
+package coterie.replication.membership;
+
+import coterie.consensus.Snapshot;
+import coterie.replication.membership.JoinResponse.Joined;
+import coterie.replication.membership.JoinResponse.Reason;
+import coterie.replication.membership.JoinResponse.Refused;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberAddress;
+import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.membership.paxos.PaxosCodec;
+import coterie.ring.ClusterId;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+
+/**
+ * Encodes and decodes {@link JoinRequest} and {@link JoinResponse}. The format version comes first,
+ * then the components in order. An absent string is encoded as empty. Fields that later versions
+ * append are ignored.
+ */
+public final class JoinCodec {
+
+    /** The version of the layouts. Another one is not understood. */
+    static final int FORMAT = 1;
+
+    /** The most characters of a rejection's words. */
+    static final int MAX_DETAIL_LENGTH = 1_000;
+
+    private static final int JOINED = 1;
+    private static final int REFUSED = 2;
+
+    private JoinCodec() {}
+
+    /** What this program can read. */
+    public static JoinRequest.Formats formats() {
+        return new JoinRequest.Formats(
+                MetadataCodec.STATE_FORMAT, MetadataCodec.COMMAND_FORMAT, PaxosCodec.FORMAT);
+    }
+
+    /** The bytes of a request. */
+    public static byte[] encode(JoinRequest request) {
+        Output out = new Output();
+        out.u8(FORMAT);
+        out.text(request.member().id().value());
+        out.text(request.member().zone());
+        out.varint(request.member().weight());
+        HostPort http = request.address().http();
+        out.text(request.address().peer().toString());
+        out.text(http == null ? "" : http.toString());
+        NodeId replaces = request.replaces();
+        out.text(replaces == null ? "" : replaces.value());
+        ClusterId cluster = request.cluster();
+        out.text(cluster == null ? "" : cluster.value());
+        out.u8(request.formats().state());
+        out.u8(request.formats().command());
+        out.u8(request.formats().log());
+        out.u8(request.newestState());
+        return out.toBytes();
+    }
+
+    /**
+     * The request of these bytes.
+     *
+     * @throws MalformedException where they are none, or of another version
+     */
+    public static JoinRequest decodeRequest(byte[] bytes) throws MalformedException {
+        Input in = new Input(bytes);
+        checkFormat("join request", in.u8());
+        try {
+            NodeId id = new NodeId(in.text());
+            String zone = in.text();
+            int weight = Math.clamp(in.varint(), -1, Integer.MAX_VALUE);
+            Member member = new Member(id, zone, weight);
+            HostPort peer = HostPort.parse(in.text());
+            String http = in.text();
+            String replaces = in.text();
+            String cluster = in.text();
+            JoinRequest.Formats formats = new JoinRequest.Formats(in.u8(), in.u8(), in.u8());
+            return new JoinRequest(
+                    member,
+                    new MemberAddress(peer, http.isEmpty() ? null : HostPort.parse(http)),
+                    replaces.isEmpty() ? null : new NodeId(replaces),
+                    cluster.isEmpty() ? null : new ClusterId(cluster),
+                    formats,
+                    in.remaining() == 0 ? formats.state() : in.u8());
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
+        }
+    }
+
+    /** The bytes of an answer. */
+    public static byte[] encode(JoinResponse answer) {
+        Output out = new Output();
+        out.u8(FORMAT);
+        switch (answer) {
+            case Joined joined -> {
+                out.u8(JOINED);
+                out.text(joined.cluster().value());
+                PaxosCodec.encode(joined.log(), out);
+            }
+            case Refused rejected -> {
+                String detail = rejected.detail();
+                out.u8(REFUSED);
+                out.u8(rejected.reason().code());
+                out.text(detail.substring(0, Math.min(detail.length(), MAX_DETAIL_LENGTH)));
+            }
+        }
+        return out.toBytes();
+    }
+
+    /**
+     * The answer of these bytes. The state that it brings is not looked at.
+     *
+     * @throws MalformedException where they are none, or of another version
+     */
+    public static JoinResponse decodeAnswer(byte[] bytes) throws MalformedException {
+        Input in = new Input(bytes);
+        checkFormat("join response", in.u8());
+        int kind = in.u8();
+        return switch (kind) {
+            case JOINED -> joined(in);
+            case REFUSED -> new Refused(Reason.of(in.u8()), in.text());
+            default -> throw new MalformedException("answer " + kind + " is unknown");
+        };
+    }
+
+    private static Joined joined(Input in) throws MalformedException {
+        ClusterId cluster;
+        try {
+            cluster = new ClusterId(in.text());
+        } catch (IllegalArgumentException e) {
+            throw new MalformedException(String.valueOf(e.getMessage()));
+        }
+        Snapshot log = PaxosCodec.decode(in).snapshot();
+        if (log == null) {
+            throw new MalformedException("an answer without the cluster's log");
+        }
+        return new Joined(cluster, log);
+    }
+
+    private static void checkFormat(String what, int found) throws MalformedException {
+        if (found != FORMAT) {
+            throw new MalformedException(
+                    "a " + what + " of format " + found + "; this version supports " + FORMAT);
+        }
+    }
+}

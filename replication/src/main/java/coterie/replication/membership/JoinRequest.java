@@ -1,0 +1,65 @@
+package coterie.replication.membership;
+
+import coterie.replication.membership.metadata.ClusterVersion;
+import coterie.replication.membership.metadata.MemberAddress;
+import coterie.ring.ClusterId;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import java.util.Locale;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A node's request to join the cluster.
+ *
+ * @param member the joining node; with a weight of 0 it becomes a standby
+ * @param address its addresses
+ * @param replaces the member whose partitions it takes over, or null
+ * @param cluster the cluster that its data directory belongs to, or null if the directory is empty
+ * @param formats the formats that it can read
+ * @param newestState the newest metadata format that it can read, which may be newer than the one
+ *     in {@code formats}
+ */
+public record JoinRequest(
+        Member member,
+        MemberAddress address,
+        @Nullable NodeId replaces,
+        @Nullable ClusterId cluster,
+        Formats formats,
+        int newestState) {
+
+    /** Of a node that runs this program. */
+    public JoinRequest(
+            Member member,
+            MemberAddress address,
+            @Nullable NodeId replaces,
+            @Nullable ClusterId cluster,
+            Formats formats) {
+        this(member, address, replaces, cluster, formats, ClusterVersion.LATEST.metadataFormat());
+    }
+
+    /**
+     * The format versions that all members must be able to read.
+     *
+     * @param state of the cluster metadata
+     * @param command of a command
+     * @param log of a metadata log message
+     */
+    public record Formats(int state, int command, int log) {
+
+        /** In words for an operator. */
+        @Override
+        public String toString() {
+            return String.format(
+                    Locale.ROOT,
+                    "metadata format %d, command format %d, log format %d",
+                    state,
+                    command,
+                    log);
+        }
+    }
+
+    /** Whether whoever asks is going to be found where a member is found. */
+    boolean isFrom(MemberAddress known) {
+        return address.peer().equals(known.peer());
+    }
+}

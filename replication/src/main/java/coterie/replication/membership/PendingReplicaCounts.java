@@ -1,0 +1,41 @@
+package coterie.replication.membership;
+
+import coterie.ring.Epoch;
+import coterie.ring.IncomingReplica;
+import coterie.ring.Membership;
+import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
+import coterie.ring.PendingRingChange.Step;
+import java.util.Collections;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Counts the replicas that each member must create before reads can switch to the new ring. The
+ * counts are computed once per epoch, because that walks both rings.
+ */
+final class PendingReplicaCounts {
+
+    private @Nullable Epoch epoch;
+    private SortedMap<NodeId, Integer> copies = Collections.emptySortedMap();
+
+    /** Those who have any; nobody but in the first step of a change that goes on. */
+    SortedMap<NodeId, Integer> at(Membership membership) {
+        if (!membership.epoch().equals(epoch)) {
+            epoch = membership.epoch();
+            copies = Collections.unmodifiableSortedMap(reckon(membership));
+        }
+        return copies;
+    }
+
+    private static SortedMap<NodeId, Integer> reckon(Membership membership) {
+        SortedMap<NodeId, Integer> copies = new TreeMap<>();
+        PendingRingChange change = membership.undertaking();
+        if (change != null && change.step() == Step.BEGIN && !change.isCancelled()) {
+            IncomingReplica.between(membership.ring(), change.next())
+                    .forEach(arrival -> copies.merge(arrival.node(), 1, Integer::sum));
+        }
+        return copies;
+    }
+}

@@ -1,0 +1,44 @@
+package coterie.replication.membership;
+
+import coterie.consensus.Generation;
+import coterie.consensus.LogState;
+import coterie.consensus.ReplicatedLog;
+import coterie.consensus.Voters;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.paxos.PaxosLog;
+import coterie.ring.NodeId;
+import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A summary of the metadata log as stored on a stopped node.
+ *
+ * @param generation the generation of the stored log
+ * @param slots how many entries of that generation the node has learned
+ * @param voters the voters for the next entry, as far as the node knows
+ * @param mayVote whether its own vote would count
+ * @param state the cluster metadata, or null if the node has no log
+ */
+public record StoredLogSummary(
+        Generation generation,
+        long slots,
+        Voters voters,
+        boolean mayVote,
+        @Nullable ClusterMetadata state) {
+
+    /**
+     * Of what it has on its disk.
+     *
+     * @param random of no account
+     */
+    public static StoredLogSummary of(NodeId node, LogState disk, RandomGenerator random) {
+        MetadataStateMachine log = new MetadataStateMachine(_ -> {});
+        ReplicatedLog part = PaxosLog.open(node, disk, log, random, /* nowNanos= */ 0);
+        return new StoredLogSummary(
+                disk.generation(),
+                part.next().number() - 1,
+                part.voters(),
+                part.mayVote(),
+                log.state());
+    }
+}

@@ -1,0 +1,18 @@
+/**
+ * Failure detection by SWIM (Das, Gupta, Motivala, "SWIM: Scalable Weakly-consistent
+ * Infection-style Process Group Membership Protocol", DSN 2002) with the Lifeguard extensions
+ * (Dadgar, Phillips, Currey, "Lifeguard: Local Health Awareness for More Accurate Failure
+ * Detection", DSN-W 2018).
+ *
+ * <p>Start with {@link coterie.replication.membership.gossip.Gossiper}, then {@link
+ * coterie.replication.membership.gossip.Prober}, {@link
+ * coterie.replication.membership.gossip.LivenessTable}, {@link
+ * coterie.replication.membership.gossip.Suspicion} and {@link
+ * coterie.replication.membership.gossip.RumourQueue}. The package is a pure state machine behind
+ * {@link coterie.replication.membership.gossip.GossipPort}, independent of shards, storage and
+ * sockets. It never decides membership: "dead" only means that no node can reach the member.
+ */
+@NullMarked
+package coterie.replication.membership.gossip;
+
+import org.jspecify.annotations.NullMarked;

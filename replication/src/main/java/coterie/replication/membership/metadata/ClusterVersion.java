@@ -1,0 +1,61 @@
+package coterie.replication.membership.metadata;
+
+/**
+ * The release whose features and formats a cluster uses. It rises once every member runs a newer
+ * release without {@code upgrade.hold}, and never falls. Older releases can then neither join the
+ * cluster nor open its data directories.
+ */
+public enum ClusterVersion {
+    /** Ordinary keys and ring changes of one member. */
+    V0_1(1, 2),
+
+    /** Adds the cluster id, strong keys, sessions and access tokens. */
+    V0_2(4, 3),
+
+    /**
+     * Adds cluster time, expiry, maps, collections, feeds, tables and changes of several members.
+     */
+    V0_3(5, 4),
+
+    /** Shared by all format changes since 0.3.0. */
+    V0_4(6, 5);
+
+    /** The version of this build. */
+    public static final ClusterVersion LATEST = V0_4;
+
+    private final int metadataFormat;
+    private final int directoryFormat;
+
+    ClusterVersion(int metadataFormat, int directoryFormat) {
+        this.metadataFormat = metadataFormat;
+        this.directoryFormat = directoryFormat;
+    }
+
+    /** The oldest version that reads a format of the cluster metadata. */
+    static ClusterVersion ofMetadataFormat(int format) {
+        for (ClusterVersion version : values()) {
+            if (format <= version.metadataFormat) {
+                return version;
+            }
+        }
+        throw new IllegalArgumentException("metadata format " + format + " is unknown");
+    }
+
+    /** The newest format of the cluster metadata that this version reads. */
+    public int metadataFormat() {
+        return metadataFormat;
+    }
+
+    /** The format of a data directory that makes older versions reject it. */
+    public int directoryFormat() {
+        return directoryFormat;
+    }
+
+    public boolean isAtLeast(ClusterVersion other) {
+        return compareTo(other) >= 0;
+    }
+
+    ClusterVersion max(ClusterVersion other) {
+        return isAtLeast(other) ? this : other;
+    }
+}

@@ -1,0 +1,183 @@
+package coterie.replication.membership.metadata;
+
+import coterie.replication.api.BucketProperties;
+import coterie.ring.ClusterId;
+import coterie.ring.Epoch;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.RingChange;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** An entry of the metadata log. Its effect depends on the entries before it. */
+public sealed interface Command {
+
+    /**
+     * Begins a ring change.
+     *
+     * @param address of the node that the change adds, or null if it adds none
+     */
+    record Begin(RingChange change, @Nullable MemberAddress address) implements Command {}
+
+    /**
+     * Begins a ring change that sets a member's weight, zone or both. An omitted attribute keeps
+     * the value that it has when the command is applied, because the proposer's view may be stale.
+     *
+     * @param weight or null to keep the member's
+     * @param zone or null to keep the member's
+     */
+    record SetMember(NodeId member, @Nullable Integer weight, @Nullable String zone)
+            implements Command {
+
+        /**
+         * @throws IllegalArgumentException naming the offender and the rule, where no member may
+         *     have this weight or zone
+         */
+        public SetMember {
+            patched(Member.of(member), weight, zone);
+        }
+
+        /** The member as it is wanted. */
+        Member appliedTo(Member was) {
+            return patched(was, weight, zone);
+        }
+
+        private static Member patched(Member was, @Nullable Integer weight, @Nullable String zone) {
+            return new Member(
+                    was.id(),
+                    zone == null ? was.zone() : zone,
+                    weight == null ? was.weight() : weight);
+        }
+    }
+
+    /** The same for two or more different members, in one change. */
+    record SetMembers(List<SetMember> each) implements Command {
+
+        /**
+         * @throws IllegalArgumentException unless there are two or more different members
+         */
+        public SetMembers {
+            each = List.copyOf(each);
+            if (each.size() < 2
+                    || each.stream().map(SetMember::member).distinct().count() < each.size()) {
+                throw new IllegalArgumentException("two or more different members must be named");
+            }
+        }
+    }
+
+    /**
+     * Sets the length of ring leases. Repeating the same length declares that all longer leases
+     * have expired.
+     *
+     * @param at the epoch for which the leader decided this; in any other the command does nothing
+     */
+    record SetLease(long nanos, Epoch at) implements Command {
+
+        /**
+         * @throws IllegalArgumentException if no lease can have this length
+         */
+        public SetLease {
+            var _ = new LeaseMetadata(nanos, nanos);
+        }
+    }
+
+    /**
+     * Raises the cluster's version, which makes an upgrade final. Releases before 0.4.0 ignore this
+     * command.
+     *
+     * @param at the epoch whose members all support the version; in any other the command does
+     *     nothing
+     */
+    record Upgrade(ClusterVersion version, Epoch at) implements Command {}
+
+    /**
+     * Takes the next step of the ring change in progress.
+     *
+     * @param from the epoch that is to end; if it has ended, the command does nothing
+     */
+    record Advance(Epoch from) implements Command {}
+
+    /** Cancels the ring change in progress. */
+    record Cancel() implements Command {}
+
+    /**
+     * Sets all properties of a bucket.
+     *
+     * @param forgets whether the bucket's earlier values of n are ignored from now on
+     * @param atMillis the cluster time of the request, or 0. With it, a feed whose retention is
+     *     raised keeps its cursors. It requires {@link ClusterVersion#V0_4}
+     */
+    record SetBucket(String bucket, BucketProperties properties, boolean forgets, long atMillis)
+            implements Command {
+
+        /** One without a time. */
+        public SetBucket(String bucket, BucketProperties properties, boolean forgets) {
+            this(bucket, properties, forgets, 0);
+        }
+
+        /** One that forgets nothing. */
+        public SetBucket(String bucket, BucketProperties properties) {
+            this(bucket, properties, false);
+        }
+    }
+
+    /**
+     * Removes a bucket's properties. If it has had another n, it keeps an entry with the defaults,
+     * because strict reads must still find what was written with that n.
+     *
+     * @param forgets whether the earlier values of n are removed too
+     */
+    record RemoveBucket(String bucket, boolean forgets) implements Command {}
+
+    /**
+     * Records that a member has dropped the data that it had to drop.
+     *
+     * @param since the epoch in which the drop became due
+     */
+    record Dropped(NodeId member, Epoch since) implements Command {}
+
+    /** Changes a member's address. */
+    record Relocate(NodeId member, MemberAddress address) implements Command {}
+
+    /**
+     * Records that the log has begun a new generation.
+     *
+     * @param epoch the epoch at which the ring continues, far above any that the removed members
+     *     can have reached on their own
+     */
+    record NewGeneration(Epoch epoch) implements Command {}
+
+    /**
+     * Sets the cluster's unique id, if it has none. The first release ignores this command, so it
+     * is proposed only if no member runs that release.
+     */
+    record Identify(ClusterId id) implements Command {}
+
+    /**
+     * Registers a member's disk. If it replaces another disk, a new epoch begins: the member has
+     * lost its promises, and a new epoch voids all earlier promises.
+     *
+     * @param disk the disk's id
+     */
+    record SetDisk(NodeId member, long disk) implements Command {}
+
+    /**
+     * Sets the number of primaries of strong keys, unless it is already set. Releases without
+     * strong keys ignore this command, so it is proposed only if no member runs one.
+     */
+    record SetStrongCopies(int copies) implements Command {}
+
+    /**
+     * Lets strong keys that have lost too many replicas continue from the remaining ones, in a new
+     * epoch.
+     *
+     * @param at the epoch in which the operator saw the loss
+     */
+    record AcceptLoss(Epoch at) implements Command {}
+
+    /** Adds a credential. The first one turns on access control. */
+    record AddCredential(Credential credential) implements Command {}
+
+    /** Revokes a credential. */
+    record RevokeCredential(String name) implements Command {}
+}

@@ -1,0 +1,92 @@
+package coterie.replication.membership.metadata;
+
+import coterie.ring.Key;
+import java.util.Locale;
+
+/**
+ * A role on the buckets that match a pattern.
+ *
+ * @param buckets a bucket name, in which {@code *} matches any characters
+ */
+public record Grant(Role role, String buckets) {
+
+    /**
+     * All buckets. As a bucket it stands for the cluster itself, since only this pattern matches
+     * it.
+     */
+    public static final String ALL = "*";
+
+    /** An access level. Each includes the rights of those before it. */
+    public enum Role {
+        READ,
+        WRITE,
+        ADMIN;
+
+        @Override
+        public String toString() {
+            return name().toLowerCase(Locale.ROOT);
+        }
+    }
+
+    public Grant {
+        if (!Key.isBucket(buckets.replace('*', '-'))) {
+            throw new IllegalArgumentException(
+                    "the pattern '"
+                            + buckets
+                            + "' is not 1 to "
+                            + Key.MAX_BUCKET_LENGTH
+                            + " of A-Za-z0-9._- and *, with @ allowed at the end");
+        }
+    }
+
+    /**
+     * Reads {@code ROLE:PATTERN}, or {@code ROLE} for all buckets.
+     *
+     * @throws IllegalArgumentException naming what is wrong
+     */
+    public static Grant parse(String text) {
+        String[] parts = text.split(":", 2);
+        for (Role role : Role.values()) {
+            if (role.toString().equals(parts[0])) {
+                return new Grant(role, parts.length == 1 ? ALL : parts[1]);
+            }
+        }
+        throw new IllegalArgumentException(
+                "the role '" + parts[0] + "' is not read, write or admin");
+    }
+
+    public boolean allows(Role needed, String bucket) {
+        return role.compareTo(needed) >= 0 && matches(bucket);
+    }
+
+    /** Only the last star is ever tried again, so no pattern takes more than quadratic time. */
+    private boolean matches(String bucket) {
+        int star = -1;
+        int starEnd = 0;
+        int inPattern = 0;
+        int inBucket = 0;
+        while (inPattern < buckets.length() || inBucket < bucket.length()) {
+            boolean goesOn = inPattern < buckets.length();
+            if (goesOn && buckets.charAt(inPattern) == '*') {
+                star = inPattern++;
+                starEnd = inBucket;
+            } else if (goesOn
+                    && inBucket < bucket.length()
+                    && buckets.charAt(inPattern) == bucket.charAt(inBucket)) {
+                inPattern++;
+                inBucket++;
+            } else if (star >= 0 && starEnd < bucket.length()) {
+                inPattern = star + 1;
+                inBucket = ++starEnd;
+            } else {
+                return false;
+            }
+        }
+        return true;
+    }
+
+    @Override
+    public String toString() {
+        return role + ":" + buckets;
+    }
+}

@@ -1,0 +1,38 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.RangeOutcome;
+import coterie.replication.transport.message.RangeRow;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.PreferenceList;
+import java.util.List;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** The rules of a range read that differ between ordinary and strong keys. */
+public interface RangeSource {
+
+    boolean isStrong();
+
+    /** Whether the coordinator must hold a ring lease when it responds. */
+    boolean needsLease();
+
+    /** How many replicas of each list must respond. */
+    QuorumSpec terms();
+
+    /** The preference lists that a read of one key would use now. */
+    List<PreferenceList> lists(PartitionId partition);
+
+    /** The result for a key on which a quorum agrees, or null if it must still be read alone. */
+    RangeOutcome.@Nullable Entry agreed(Key key, RangeRow row, QuorumReceipt quorum);
+
+    /** Reads one key. Either listener may be called before this returns. */
+    void read(
+            Key key,
+            long timeoutNanos,
+            Consumer<RangeOutcome.Entry> onEntry,
+            Consumer<Failure> onFailure);
+}

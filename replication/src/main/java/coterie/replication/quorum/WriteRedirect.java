@@ -1,0 +1,128 @@
+package coterie.replication.quorum;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumSpec;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.NodeId;
+import coterie.ring.Target;
+import coterie.storage.UpdateOutcome;
+import java.util.List;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Moves a write to another replica if the coordinator's storage is slow or closed.
+ *
+ * <p>No replica receives a write before the coordinator's storage has given it a dot, so one slow
+ * disk would delay the whole quorum. The write is forwarded only after the storage has confirmed
+ * that it dropped the write. It therefore never gets two dots.
+ */
+final class WriteRedirect {
+
+    private final Coordinator coordinator;
+    private final ShardContext shard;
+    private final PutRequest request;
+    private final QuorumSpec terms;
+    private final Consumer<WriteOutcome> listener;
+
+    /** Volatile because the storage writer's thread checks whether the write was withdrawn. */
+    private volatile @Nullable NodeId substitute;
+
+    WriteRedirect(
+            Coordinator coordinator,
+            PutRequest request,
+            QuorumSpec terms,
+            Consumer<WriteOutcome> listener) {
+        this.coordinator = coordinator;
+        this.shard = coordinator.shard();
+        this.request = request;
+        this.terms = terms;
+        this.listener = listener;
+    }
+
+    /**
+     * Whether the write can succeed without this replica. A delete stays here, because without a
+     * context it removes what its coordinator has.
+     */
+    boolean canBypassSlowDisk(Quorum quorum) {
+        return !request.action().isDelete() && quorum.required() < quorum.n();
+    }
+
+    /** Asks the local storage to drop the write, if another primary can coordinate it. */
+    void withdraw(List<NodeId> primaries) {
+        List<NodeId> reachable =
+                primaries.stream()
+                        .filter(node -> !node.equals(shard.self()) && shard.isInReach(node))
+                        .toList();
+        substitute = coordinator.peerWriteTime().latestToStore(reachable);
+        if (isWithdrawn()) {
+            shard.engine().dropUnwanted(request.key());
+        }
+    }
+
+    boolean isWithdrawn() {
+        return substitute != null;
+    }
+
+    /** Whether a write that the local storage rejected for this reason should be forwarded. */
+    boolean handles(UpdateOutcome.Cause cause, long remainingNanos) {
+        return cause == UpdateOutcome.Cause.CLOSED
+                || (cause == UpdateOutcome.Cause.EXPIRED && isWithdrawn() && remainingNanos > 0);
+    }
+
+    void forward(UpdateOutcome.Cause cause, long remainingNanos) {
+        if (cause == UpdateOutcome.Cause.CLOSED) {
+            coordinator.forward(request.within(remainingNanos), terms, listener);
+        } else {
+            forwardTo(Objects.requireNonNull(substitute), remainingNanos);
+        }
+    }
+
+    /** Passes on a lower bound for the write time, to keep this shard's write times in order. */
+    private void forwardTo(NodeId replica, long remainingNanos) {
+        long minimumMillis =
+                coordinator
+                        .clock()
+                        .leastFor(shard.environment().wallMillis(), request.latestMillis());
+        long deadline = shard.environment().nanos() + remainingNanos;
+        new ForwardOperation(
+                        coordinator,
+                        request.within(remainingNanos).after(minimumMillis),
+                        terms,
+                        shard.rings().replicas(request.key(), terms.n()),
+                        List.of(replica),
+                        outcome -> onOutcome(outcome, deadline - shard.environment().nanos()))
+                .start();
+    }
+
+    /** If the other replica did nothing, the write waits for the local storage after all. */
+    private void onOutcome(WriteOutcome outcome, long remainingNanos) {
+        if (outcome instanceof WriteOutcome.Written(_, _, Long millis) && millis != null) {
+            coordinator.clock().issued(millis);
+        }
+        if (didNothing(outcome)
+                && remainingNanos > 0
+                && coordinator.isReplica(request.key(), terms.n())) {
+            coordinator.write(
+                    request.within(remainingNanos),
+                    Target.primary(shard.self()),
+                    terms,
+                    false,
+                    listener);
+        } else {
+            listener.accept(outcome);
+        }
+    }
+
+    private static boolean didNothing(WriteOutcome outcome) {
+        return outcome instanceof Failure.StorageFull
+                || outcome instanceof Failure.Overloaded
+                || outcome instanceof Failure.NoLease
+                || (outcome instanceof Failure.QuorumNotMet missed
+                        && missed.outcome() == Failure.Outcome.NOTHING_DONE);
+    }
+}

@@ -1,0 +1,15 @@
+/**
+ * The coordination of client requests: which nodes are contacted, when a quorum is met, and what
+ * the client receives.
+ *
+ * <p>Start with {@link coterie.replication.quorum.Coordinator}, then read {@link
+ * coterie.replication.quorum.WriteOperation} and {@link coterie.replication.quorum.ReadOperation}
+ * from top to bottom. {@link coterie.replication.quorum.Round} tracks requests and responses,
+ * {@link coterie.replication.quorum.ReadRepair} updates stale replicas, and {@link
+ * coterie.replication.quorum.ForwardOperation} forwards a write to a replica of its key. The
+ * package is independent of HTTP.
+ */
+@NullMarked
+package coterie.replication.quorum;
+
+import org.jspecify.annotations.NullMarked;

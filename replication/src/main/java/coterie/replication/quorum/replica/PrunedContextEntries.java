@@ -1,0 +1,39 @@
+package coterie.replication.quorum.replica;
+
+import coterie.ring.Key;
+import coterie.storage.version.CausalContext;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * The context entries that this shard has recently pruned, by key. Clients still send older
+ * contexts, whose writes would otherwise restore those entries.
+ *
+ * <p>It is kept only in memory, for the last {@value #MAX_KEYS} keys. Losing it only makes a
+ * context longer for a while.
+ */
+public final class PrunedContextEntries {
+
+    /** The most keys of which it is remembered. */
+    static final int MAX_KEYS = 1_024;
+
+    private final Map<Key, CausalContext> entries =
+            new LinkedHashMap<>() {
+                @Override
+                protected boolean removeEldestEntry(Map.Entry<Key, CausalContext> eldest) {
+                    return size() > MAX_KEYS;
+                }
+            };
+
+    public void add(Key key, CausalContext idle) {
+        CausalContext before = entries.remove(key);
+        entries.put(key, before == null ? idle : before.join(idle));
+    }
+
+    /** What was forgotten of the key's context. */
+    public CausalContext of(Key key) {
+        return entries.isEmpty()
+                ? CausalContext.EMPTY
+                : entries.getOrDefault(key, CausalContext.EMPTY);
+    }
+}

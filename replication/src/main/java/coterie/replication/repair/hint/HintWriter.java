@@ -1,0 +1,62 @@
+package coterie.replication.repair.hint;
+
+import coterie.replication.shard.Event;
+import coterie.replication.shard.ShardContext;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.PendingRepair;
+import coterie.storage.PendingRepairChange;
+import coterie.storage.Slot;
+import coterie.storage.StoreHint;
+import coterie.storage.StoredRecord;
+import coterie.storage.UpdateOutcome;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Stores hints for the primaries that have not acknowledged a write whose client already has its
+ * response.
+ */
+public final class HintWriter {
+
+    /** After which a note that was not stored is written again at the next occasion. */
+    public static final long NOTE_TIMEOUT_NANOS = 5_000_000_000L;
+
+    private final ShardContext shard;
+    private final Set<PendingRepair> noting = new TreeSet<>();
+
+    public HintWriter(ShardContext shard) {
+        this.shard = shard;
+    }
+
+    /** Keeps the record for a primary that has not acknowledged it. */
+    public void keep(NodeId primary, Key key, StoredRecord record) {
+        if (shard.takesHints()) {
+            shard.happened(Event.HINT_KEPT);
+            StoreHint hint = new StoreHint(record.shared(), false);
+            shard.engine()
+                    .update(
+                            new Slot.Hint(primary, key),
+                            hint,
+                            outcome -> {
+                                if (!(outcome instanceof UpdateOutcome.Durable)) {
+                                    missed(primary, key);
+                                }
+                            });
+        }
+    }
+
+    /** No hint could be kept: a comparison with the primary is noted as owed in its place. */
+    private void missed(NodeId primary, Key key) {
+        PartitionId partition = shard.rings().partitionOf(key);
+        PendingRepair owed =
+                new PendingRepair(partition, primary, PendingRepair.Reason.MISSED_HINT);
+        // A note on its way to the disk will be later than this miss, so it serves for it as well.
+        if (noting.add(owed)) {
+            shard.happened(Event.HINT_MISSED);
+            shard.engine().change(new PendingRepairChange.Note(owed), () -> noting.remove(owed));
+            shard.environment().after(NOTE_TIMEOUT_NANOS, () -> noting.remove(owed));
+        }
+    }
+}

@@ -1,0 +1,55 @@
+package coterie.replication.strong.lock;
+
+import coterie.ring.Key;
+import java.nio.charset.StandardCharsets;
+import java.util.regex.Pattern;
+
+/**
+ * The name of a lock.
+ *
+ * @param value as {@link #RULE} says
+ */
+public record LockName(String value) {
+
+    /** What a name may be, for error messages. */
+    public static final String RULE =
+            "1 to "
+                    + Key.MAX_BUCKET_LENGTH
+                    + " of the characters A-Z, a-z, 0-9, '.', '_', '-', ':' and '/', not starting with ':' or '/'";
+
+    private static final String BUCKET = Key.OWN_BUCKET + "locks";
+    private static final Pattern SEPARATOR = Pattern.compile("[:/]");
+
+    /**
+     * @throws IllegalArgumentException naming the offender and the rule
+     */
+    public LockName {
+        if (!isValid(value)) {
+            throw new IllegalArgumentException("lock '" + value + "' is not " + RULE);
+        }
+    }
+
+    public static boolean isValid(String value) {
+        return Key.isName(scopeOf(value)) && Key.isName(SEPARATOR.matcher(value).replaceAll("-"));
+    }
+
+    /** The name up to its first separator, which access roles treat as a bucket. */
+    public static String scopeOf(String value) {
+        return SEPARATOR.split(value, 2)[0];
+    }
+
+    /** Whether the strong key holds a lock. */
+    public static boolean isLock(Key key) {
+        return key.bucket().equals(BUCKET);
+    }
+
+    /** The strong key that holds the lock. */
+    Key key() {
+        return Key.of(BUCKET, value.getBytes(StandardCharsets.US_ASCII));
+    }
+
+    @Override
+    public String toString() {
+        return value;
+    }
+}

@@ -1,0 +1,24 @@
+package coterie.replication.strong.lock;
+
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+
+/**
+ * The clock, timers, randomness and strong keys that locks use. Timers fire and outcomes arrive on
+ * one thread.
+ */
+public interface LockPort {
+
+    /** A monotonic clock in nanoseconds from an arbitrary origin. */
+    long nanos();
+
+    RandomGenerator random();
+
+    /** Runs the task once after the delay. */
+    void after(long delayNanos, Runnable task);
+
+    /** Reads or changes a strong key, as {@link coterie.replication.api.StrongKeys#strong}. */
+    void strong(StrongRequest request, Consumer<StrongOutcome> listener);
+}

@@ -1,0 +1,56 @@
+package coterie.replication.strong.lock;
+
+import coterie.replication.api.Failure;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import coterie.storage.version.Content;
+import java.time.Duration;
+
+/**
+ * The value of a lock's strong key. It is never deleted, so that fencing tokens keep increasing.
+ *
+ * @param token the fencing token of the latest holder
+ * @param isHeld false once that holder has released the lock
+ * @param attempt the random id of the request that wrote this state, by which a request with an
+ *     unknown outcome detects its success
+ */
+record LockState(long token, boolean isHeld, String owner, Duration ttl, long attempt) {
+
+    private static final String CONTENT_TYPE = "application/octet-stream";
+    private static final int FORMAT = 1;
+
+    /** The same lock as another request leaves it. */
+    LockState by(long next, boolean staysHeld) {
+        return new LockState(token, staysHeld, owner, ttl, next);
+    }
+
+    Content encode() {
+        Output out = new Output();
+        out.u8(FORMAT);
+        out.u8(isHeld ? 1 : 0);
+        out.varint(token);
+        out.varint(ttl.toMillis());
+        out.u64(attempt);
+        out.text(owner);
+        return new Content(CONTENT_TYPE, out.toBytes());
+    }
+
+    static LockState decode(Content content) throws MalformedException {
+        Input in = new Input(content.bytes());
+        int format = in.u8();
+        if (format != FORMAT) {
+            throw new MalformedException("a lock in format " + format + ", not " + FORMAT);
+        }
+        boolean isHeld = in.u8() != 0;
+        long token = in.varint();
+        Duration ttl = Duration.ofMillis(in.varint());
+        long attempt = in.u64();
+        return new LockState(token, isHeld, in.text(), ttl, attempt);
+    }
+
+    /** What a client is told of a lock that cannot be decoded. */
+    static Failure unreadable(MalformedException e) {
+        return new Failure.NotReady("a lock that this node cannot read: " + e.getMessage());
+    }
+}

@@ -1,0 +1,127 @@
+package coterie.replication.strong.register;
+
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and decodes acceptor requests and responses.
+ *
+ * <pre>
+ * request   u8: 0 read; 1 prepare, a ballot; 2 accept, a ballot, a state, a ballot; 3 copy, a ballot
+ *            and a state; 4 hold, a ballot; 5 drop, a ballot; 6 read without the value
+ * answer     u8: 0 known, u8 flags: 1 voted, 2 whole, a ballot and a state; 1 voted, u8: 1 where the
+ *            next ballot is promised; 2 rejected, a ballot; 3 holds, u8: 1 if so
+ * </pre>
+ */
+public final class AcceptorMessageCodec {
+
+    private static final int READ = 0;
+    private static final int PREPARE = 1;
+    private static final int ACCEPT = 2;
+    private static final int COPY = 3;
+    private static final int HOLD = 4;
+    private static final int DROP = 5;
+    private static final int OUTLINE = 6;
+
+    private static final int KNOWN = 0;
+    private static final int VOTED = 1;
+    private static final int REFUSED = 2;
+    private static final int HOLDS = 3;
+
+    private static final int HAS_VOTED = 1;
+    private static final int IS_WHOLE = 2;
+    private static final int YES = 1;
+
+    private AcceptorMessageCodec() {}
+
+    /** Writes a request. */
+    public static void encode(Output out, AcceptorRequest request) {
+        switch (request) {
+            case AcceptorRequest.Read.READ -> out.u8(READ);
+            case AcceptorRequest.Read.OUTLINE -> out.u8(OUTLINE);
+            case AcceptorRequest.Prepare(Ballot ballot) -> encode(out, PREPARE, ballot);
+            case AcceptorRequest.Accept(Ballot ballot, RegisterState state, Ballot next) -> {
+                encode(out, ACCEPT, ballot);
+                RegisterCodec.encode(out, state);
+                RegisterCodec.encode(out, next);
+            }
+            case AcceptorRequest.Copy(Ballot ballot, RegisterState state) -> {
+                encode(out, COPY, ballot);
+                RegisterCodec.encode(out, state);
+            }
+            case AcceptorRequest.Hold(Ballot ballot) -> encode(out, HOLD, ballot);
+            case AcceptorRequest.Drop(Ballot ballot) -> encode(out, DROP, ballot);
+        }
+    }
+
+    private static void encode(Output out, int kind, Ballot ballot) {
+        out.u8(kind);
+        RegisterCodec.encode(out, ballot);
+    }
+
+    /** Reads one. */
+    public static AcceptorRequest decodeRequest(Input in) throws MalformedException {
+        int kind = in.u8();
+        return switch (kind) {
+            case READ -> AcceptorRequest.Read.READ;
+            case OUTLINE -> AcceptorRequest.Read.OUTLINE;
+            case PREPARE -> new AcceptorRequest.Prepare(RegisterCodec.decodeBallot(in));
+            case ACCEPT ->
+                    new AcceptorRequest.Accept(
+                            RegisterCodec.decodeBallot(in),
+                            RegisterCodec.decodeState(in),
+                            RegisterCodec.decodeBallot(in));
+            case COPY ->
+                    new AcceptorRequest.Copy(
+                            RegisterCodec.decodeBallot(in), RegisterCodec.decodeState(in));
+            case HOLD -> new AcceptorRequest.Hold(RegisterCodec.decodeBallot(in));
+            case DROP -> new AcceptorRequest.Drop(RegisterCodec.decodeBallot(in));
+            default -> throw new MalformedException("a question of the unknown kind " + kind);
+        };
+    }
+
+    /** Writes an answer. */
+    public static void encode(Output out, AcceptorReply answer) {
+        switch (answer) {
+            case AcceptorReply.Known(
+                            Ballot ballot,
+                            boolean voted,
+                            boolean whole,
+                            RegisterState state) -> {
+                out.u8(KNOWN);
+                out.u8((voted ? HAS_VOTED : 0) | (whole ? IS_WHOLE : 0));
+                RegisterCodec.encode(out, ballot);
+                RegisterCodec.encode(out, state);
+            }
+            case AcceptorReply.Voted(boolean nextPromised) -> {
+                out.u8(VOTED);
+                out.u8(nextPromised ? YES : 0);
+            }
+            case AcceptorReply.Refused(Ballot promised) -> encode(out, REFUSED, promised);
+            case AcceptorReply.Holds(boolean isSo) -> {
+                out.u8(HOLDS);
+                out.u8(isSo ? YES : 0);
+            }
+        }
+    }
+
+    /** Reads one, or null where only a newer version knows its kind. */
+    public static @Nullable AcceptorReply decodeAnswer(Input in) throws MalformedException {
+        return switch (in.u8()) {
+            case KNOWN -> {
+                int flags = in.u8();
+                yield new AcceptorReply.Known(
+                        RegisterCodec.decodeBallot(in),
+                        (flags & HAS_VOTED) != 0,
+                        (flags & IS_WHOLE) != 0,
+                        RegisterCodec.decodeState(in));
+            }
+            case VOTED -> new AcceptorReply.Voted((in.u8() & YES) != 0);
+            case REFUSED -> new AcceptorReply.Refused(RegisterCodec.decodeBallot(in));
+            case HOLDS -> new AcceptorReply.Holds((in.u8() & YES) != 0);
+            default -> null;
+        };
+    }
+}

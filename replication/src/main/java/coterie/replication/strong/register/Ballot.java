@@ -1,0 +1,60 @@
+package coterie.replication.strong.register;
+
+/**
+ * A CASPaxos ballot number. At most one state is ever proposed in a ballot.
+ *
+ * <p>The epoch is the most significant part, so a new ring voids all earlier promises. The life is
+ * chosen at random each time a node starts, so no two proposers, and no two runs of one proposer,
+ * share a ballot.
+ *
+ * @param epoch the ring epoch of the proposal
+ * @param round a counter that the proposer raises above all that it has seen
+ * @param life the id of the proposer's run; positive except in a ballot that serves as a bound
+ */
+public record Ballot(long epoch, long round, long life) implements Comparable<Ballot> {
+
+    /** Below every other: that of a register which nobody has written. */
+    public static final Ballot NONE = new Ballot(0, 0, 0);
+
+    /**
+     * @throws IllegalArgumentException where a part is negative
+     */
+    public Ballot {
+        if (epoch < 0 || round < 0 || life < 0) {
+            throw new IllegalArgumentException("ballot " + epoch + "." + round + "." + life);
+        }
+    }
+
+    /** Below all ballots of the epoch. */
+    public static Ballot startOf(long epoch) {
+        return new Ballot(epoch, 0, 0);
+    }
+
+    /** Above all ballots of so many rounds from this one on, and below those of the next one. */
+    Ballot pastRounds(long rounds) {
+        return new Ballot(epoch, round + rounds, 0);
+    }
+
+    public boolean isAbove(Ballot other) {
+        return compareTo(other) > 0;
+    }
+
+    static Ballot max(Ballot one, Ballot other) {
+        return one.isAbove(other) ? one : other;
+    }
+
+    @Override
+    public int compareTo(Ballot other) {
+        if (epoch != other.epoch) {
+            return Long.compare(epoch, other.epoch);
+        }
+        return round != other.round
+                ? Long.compare(round, other.round)
+                : Long.compare(life, other.life);
+    }
+
+    @Override
+    public String toString() {
+        return epoch + "." + round + "." + Long.toHexString(life);
+    }
+}

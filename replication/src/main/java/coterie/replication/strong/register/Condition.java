@@ -1,0 +1,44 @@
+package coterie.replication.strong.register;
+
+/** The precondition of a write to a register. */
+public sealed interface Condition {
+
+    /** Whether it holds. */
+    boolean holds(RegisterState state);
+
+    /** No precondition. */
+    enum Always implements Condition {
+        ALWAYS;
+
+        @Override
+        public boolean holds(RegisterState state) {
+            return true;
+        }
+    }
+
+    /** The key has no value. */
+    enum Absent implements Condition {
+        ABSENT;
+
+        @Override
+        public boolean holds(RegisterState state) {
+            return !state.isPresent();
+        }
+    }
+
+    /** The key still has this version. */
+    record Unchanged(Version since) implements Condition {
+
+        /**
+         * The key has any value. A reserved version stands for this, so that a proposer of 0.2.0
+         * can decode the condition, and fails it without writing.
+         */
+        public static final Unchanged ANY =
+                new Unchanged(new Version(0x6b1d_93c4_57e0_a28fL, Long.MIN_VALUE));
+
+        @Override
+        public boolean holds(RegisterState state) {
+            return state.isPresent() && (equals(ANY) || since.equals(state.version()));
+        }
+    }
+}

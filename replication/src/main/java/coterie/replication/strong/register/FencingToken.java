@@ -1,0 +1,27 @@
+package coterie.replication.strong.register;
+
+/**
+ * A lock's fencing token: the one that a request carries, or the highest that a key has seen.
+ *
+ * <p>A lock's tokens only increase. A holder that was paused, and resumes after another has taken
+ * the lock, has the lower token and is rejected.
+ *
+ * @param lock the lock's name
+ * @param token never negative
+ */
+public record FencingToken(String lock, long token) {
+
+    /**
+     * @throws IllegalArgumentException where there is no name, or the token is negative
+     */
+    public FencingToken {
+        if (lock.isEmpty() || token < 0) {
+            throw new IllegalArgumentException("fence '" + lock + "'=" + token);
+        }
+    }
+
+    /** Whether a key that this one has touched lets the other one through. */
+    boolean admits(FencingToken other) {
+        return lock.equals(other.lock) && token <= other.token;
+    }
+}

@@ -1,0 +1,21 @@
+package coterie.replication.strong.register;
+
+import coterie.storage.version.Content;
+import coterie.storage.version.Value;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A transaction's provisional write to a key. It blocks all other writes, and the transaction
+ * record decides whether it takes effect.
+ *
+ * @param id of the transaction
+ * @param attempt the attempt that placed the intent, which is also the version of all that
+ *     attempt's writes
+ * @param next the key's new value, or null if the key is only checked
+ */
+public record Intent(String id, Version attempt, @Nullable Value next) {
+
+    Intent outline() {
+        return next instanceof Content ? new Intent(id, attempt, RegisterState.LEFT_OUT) : this;
+    }
+}

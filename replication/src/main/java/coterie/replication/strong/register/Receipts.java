@@ -1,0 +1,83 @@
+package coterie.replication.strong.register;
+
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The stored results of a register's writes that had a request id.
+ *
+ * <p>A receipt is chosen atomically with its write. Every vote carries all receipts, so they move
+ * to an archive once there are a few.
+ *
+ * @param kept oldest first
+ * @param archived the receipts up to this ballot have moved to the archive
+ */
+public record Receipts(List<Receipt> kept, Ballot archived) {
+
+    /** Of a register that no such write has touched. */
+    public static final Receipts NONE = new Receipts(List.of(), Ballot.NONE);
+
+    /** So many are worth archiving. */
+    static final int DUE = 8;
+
+    /** With so many, a round adds none until some are archived. */
+    static final int MOST = 128;
+
+    /**
+     * The result of one write.
+     *
+     * @param ballot of the round that produced it
+     * @param isWritten false where the condition failed
+     * @param version the version in the response, or null
+     */
+    public record Receipt(
+            RequestId id, Ballot ballot, boolean isWritten, @Nullable Version version) {}
+
+    public Receipts {
+        kept = List.copyOf(kept);
+    }
+
+    /** What a write of this id is to be told, or null where no receipt of it is kept. */
+    public @Nullable RegisterResult answerTo(RequestId id) {
+        for (Receipt receipt : kept) {
+            if (receipt.id().equals(id)) {
+                return receipt.isWritten()
+                        ? new RegisterResult.Written(receipt.version())
+                        : new RegisterResult.ConditionFailed(receipt.version());
+            }
+            if (receipt.id().isNamedAs(id)) {
+                return RegisterResult.IdInUse.ID_IN_USE;
+            }
+        }
+        return null;
+    }
+
+    /** The ballot of the newest one, kept or archived. */
+    public Ballot latest() {
+        return kept.isEmpty() ? archived : kept.getLast().ballot();
+    }
+
+    /** Whether they should be archived. */
+    public boolean areDue() {
+        return kept.size() >= DUE;
+    }
+
+    /** Whether they must be archived before there is another. */
+    public boolean areFull() {
+        return kept.size() >= MOST;
+    }
+
+    Receipts plus(Receipt receipt) {
+        List<Receipt> more = new ArrayList<>(kept);
+        more.add(receipt);
+        return new Receipts(more, archived);
+    }
+
+    /** Without those up to the ballot, which the archive has. */
+    public Receipts archivedUpTo(Ballot ballot) {
+        return new Receipts(
+                kept.stream().filter(one -> one.ballot().isAbove(ballot)).toList(),
+                Ballot.max(archived, ballot));
+    }
+}

@@ -1,0 +1,32 @@
+package coterie.replication.strong.register;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+
+import java.nio.ByteBuffer;
+import java.security.MessageDigest;
+import java.security.NoSuchAlgorithmException;
+
+/**
+ * The idempotency key that identifies a write when a client resends it.
+ *
+ * @param high the first half of a hash of the key and the client's id
+ * @param low the second half
+ * @param digest of the write's content, to detect a different write with the same id
+ */
+public record RequestId(long high, long low, long digest) {
+
+    boolean isNamedAs(RequestId other) {
+        return high == other.high && low == other.low;
+    }
+
+    /** The SHA-256 of a line of text and some bytes. */
+    public static ByteBuffer hash(String head, byte[] bytes) {
+        try {
+            MessageDigest sha = MessageDigest.getInstance("SHA-256");
+            sha.update((head + "\n").getBytes(UTF_8));
+            return ByteBuffer.wrap(sha.digest(bytes));
+        } catch (NoSuchAlgorithmException e) {
+            throw new IllegalStateException("every JVM has SHA-256", e);
+        }
+    }
+}

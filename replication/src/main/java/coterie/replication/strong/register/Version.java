@@ -1,0 +1,43 @@
+package coterie.replication.strong.register;
+
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The unique id of a write to a strong key. No other write to any key reuses it, even after the key
+ * is deleted and purged.
+ *
+ * @param life the id of the proposing node's run
+ * @param number the write's sequence number in that run
+ */
+public record Version(long life, long number) {
+
+    private static final Pattern TEXT = Pattern.compile("([0-9a-f]{1,16})-([0-9a-f]{1,16})");
+
+    /** The one that {@link #toString} shows so, or null if none does. */
+    public static @Nullable Version parse(String text) {
+        Matcher matcher = TEXT.matcher(text);
+        if (!matcher.matches()) {
+            return null;
+        }
+        Version version =
+                new Version(
+                        Long.parseUnsignedLong(matcher.group(1), 16),
+                        Long.parseUnsignedLong(matcher.group(2), 16));
+        return version.toString().equals(text) ? version : null;
+    }
+
+    /**
+     * The version of the delete by which this write's value expires. No write has such a number.
+     */
+    Version expired() {
+        return new Version(life, number | Long.MIN_VALUE);
+    }
+
+    /** In the digits 0 to 9 and a to f, and a hyphen. */
+    @Override
+    public String toString() {
+        return Long.toHexString(life) + "-" + Long.toHexString(number);
+    }
+}

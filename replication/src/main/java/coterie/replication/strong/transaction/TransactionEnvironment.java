@@ -1,0 +1,18 @@
+package coterie.replication.strong.transaction;
+
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.shard.Environment;
+import coterie.replication.shard.EventListener;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * The dependencies of transactions. All are used on one thread.
+ *
+ * @param registers sends a request to any strong key's register, and responds in a later task
+ */
+public record TransactionEnvironment(
+        Environment environment,
+        EventListener events,
+        BiConsumer<StrongRequest, Consumer<StrongOutcome>> registers) {}

@@ -1,0 +1,160 @@
+package coterie.replication.strong.transaction;
+
+import static java.nio.charset.StandardCharsets.US_ASCII;
+
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.TransactionOutcome;
+import coterie.replication.api.TransactionRequest;
+import coterie.replication.strong.register.RegisterCodec;
+import coterie.replication.strong.register.RegisterState;
+import coterie.replication.strong.register.RequestId;
+import coterie.replication.strong.register.Version;
+import coterie.replication.transport.message.StrongCodec;
+import coterie.ring.Key;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import coterie.storage.codec.VersionCodec;
+import coterie.storage.version.Content;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * The status of a transaction id. It is the value of a strong key, so the decision outlives its
+ * coordinator.
+ *
+ * <p>The encoding is: the digest as a u64; the attempt as a version; a u8 status (0 open, 1
+ * aborted, 2 committed, 3 rejected, followed by the key and the outcome); the keys with a varint
+ * count. A key is its bucket as a string, a varint length, and its bytes.
+ *
+ * @param digest of the request, to detect a different request with the same id
+ * @param attempt the only attempt that may commit, or the last that could have
+ * @param keys the keys that may still have its intent; without any, the record expires
+ */
+public record TransactionRecord(long digest, Version attempt, Status status, List<Key> keys) {
+
+    static final String BUCKET = Key.OWN_BUCKET + "transactions";
+
+    private static final int OPEN = 0;
+    private static final int ABORTED = 1;
+    private static final int COMMITTED = 2;
+    private static final int REFUSED = 3;
+
+    /** The status of the attempt. */
+    sealed interface Status {}
+
+    /** The id has no outcome yet. */
+    enum Undecided implements Status {
+        OPEN,
+        /** This try will never commit, but another one may. */
+        ABORTED
+    }
+
+    /** The id has this final outcome. */
+    record Decided(TransactionOutcome outcome) implements Status {}
+
+    static Key keyOf(String id) {
+        return Key.of(BUCKET, id.getBytes(US_ASCII));
+    }
+
+    /** The fence is left out, so that a lock's next holder can ask for the outcome. */
+    static long digestOf(TransactionRequest request) {
+        Output out = new Output();
+        for (TransactionRequest.Part part : request.parts()) {
+            Value next = part.next();
+            encode(out, part.key());
+            StrongCodec.encode(out, part.condition());
+            if (part.expiryAsSent().isEmpty()) {
+                out.u8(next == null ? 0 : 1);
+            } else {
+                out.u8(2);
+                out.text(part.expiryAsSent());
+            }
+            if (next != null) {
+                VersionCodec.encode(
+                        out,
+                        next instanceof Content content ? content.expiringAt(Value.NEVER) : next);
+            }
+        }
+        return RequestId.hash(request.id(), out.toBytes()).getLong();
+    }
+
+    TransactionRecord with(Status next) {
+        return new TransactionRecord(digest, attempt, next, keys);
+    }
+
+    /** The same, once no key has its intent. */
+    TransactionRecord cleaned() {
+        return new TransactionRecord(digest, attempt, status, List.of());
+    }
+
+    public boolean isOpen() {
+        return status == Undecided.OPEN;
+    }
+
+    public boolean isCommitted() {
+        return status instanceof Decided(TransactionOutcome.Committed _);
+    }
+
+    Content encode() {
+        Output out = new Output();
+        out.u64(digest);
+        RegisterCodec.encode(out, attempt);
+        switch (status) {
+            case Undecided _ -> out.u8(isOpen() ? OPEN : ABORTED);
+            case Decided(TransactionOutcome.Refused rejected) -> {
+                out.u8(REFUSED);
+                encode(out, rejected.key());
+                StrongCodec.encode(out, rejected.why());
+            }
+            case Decided _ -> out.u8(COMMITTED);
+        }
+        out.varint(keys.size());
+        keys.forEach(key -> encode(out, key));
+        return new Content(keys.isEmpty() ? RegisterState.EXPIRING : "", out.toBytes());
+    }
+
+    private static void encode(Output out, Key key) {
+        out.text(key.bucket());
+        out.varint(key.bytes().length);
+        out.bytes(key.bytes());
+    }
+
+    public static TransactionRecord decode(Content content) {
+        try {
+            Input in = new Input(content.bytes());
+            long digest = in.u64();
+            Version attempt = RegisterCodec.decodeVersion(in);
+            Status status = decodeStatus(in, attempt);
+            List<Key> keys = new ArrayList<>();
+            for (int left = in.count(1); left > 0; left--) {
+                keys.add(decodeKey(in));
+            }
+            return new TransactionRecord(digest, attempt, status, keys);
+        } catch (MalformedException | IllegalArgumentException e) {
+            throw new IllegalStateException("a sound record that makes no sense", e);
+        }
+    }
+
+    private static Status decodeStatus(Input in, Version attempt) throws MalformedException {
+        int kind = in.u8();
+        return switch (kind) {
+            case OPEN -> Undecided.OPEN;
+            case ABORTED -> Undecided.ABORTED;
+            case COMMITTED -> new Decided(new TransactionOutcome.Committed(attempt));
+            case REFUSED -> {
+                Key key = decodeKey(in);
+                if (StrongCodec.decodeOutcome(in) instanceof StrongOutcome.Rejection why) {
+                    yield new Decided(new TransactionOutcome.Refused(key, why));
+                }
+                throw new MalformedException("a refusal without a reason");
+            }
+            default -> throw new MalformedException("the unknown status " + kind);
+        };
+    }
+
+    private static Key decodeKey(Input in) throws MalformedException {
+        return Key.of(in.text(), in.bytes(in.count(1)));
+    }
+}

@@ -1,0 +1,176 @@
+package coterie.replication.testkit;
+
+import coterie.replication.shard.Environment;
+import coterie.replication.transport.message.Message;
+import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
+import coterie.storage.Mailbox;
+import coterie.storage.core.StorageSettings;
+import coterie.storage.testkit.SimulatedDisk;
+import coterie.storage.testkit.SimulatedShard;
+import coterie.storage.testkit.VirtualTime;
+import java.util.SplittableRandom;
+import java.util.function.BiConsumer;
+import java.util.random.RandomGenerator;
+
+/** The environment and mailbox of one process in virtual time. It can drift, pause and crash. */
+public class FakeEnvironment implements Environment, Mailbox {
+
+    private final VirtualTime time;
+    private final RandomGenerator random;
+    private final BiConsumer<NodeId, Message> outbox;
+    private Clock clock = Clock.RIGHT;
+    private long originNanos;
+    private long pausedUntilNanos;
+    private boolean isCrashed;
+    private boolean isCongested;
+    private int timersFired;
+
+    /**
+     * @param outbox takes each message that the process sends, and its recipient
+     */
+    public FakeEnvironment(
+            VirtualTime time, RandomGenerator random, BiConsumer<NodeId, Message> outbox) {
+        this.time = time;
+        this.random = random;
+        this.outbox = outbox;
+    }
+
+    /** For code that must not send anything. */
+    public FakeEnvironment(VirtualTime time) {
+        this(
+                time,
+                new SplittableRandom(1),
+                (to, message) -> {
+                    throw new AssertionError("unexpected " + message + " to " + to);
+                });
+    }
+
+    /** Sets what the monotonic clock shows at the beginning of time, and its rate. */
+    public void setClock(long newOriginNanos, Clock newClock) {
+        originNanos = newOriginNanos;
+        clock = newClock;
+    }
+
+    /** Holds back all tasks for so long. */
+    public void pause(long nanos) {
+        pausedUntilNanos = time.nanos() + nanos;
+    }
+
+    /** No task runs any more. */
+    public void crash() {
+        isCrashed = true;
+    }
+
+    /** Sets whether the queues for all peers are full. */
+    public void congest(boolean isFull) {
+        isCongested = isFull;
+    }
+
+    public int timersFired() {
+        return timersFired;
+    }
+
+    /** Runs the task now, or after the pause, or never if the process has crashed. */
+    public void run(Runnable task) {
+        if (isCrashed) {
+            return;
+        }
+        if (time.nanos() < pausedUntilNanos) {
+            later(pausedUntilNanos - time.nanos(), task);
+        } else {
+            task.run();
+        }
+    }
+
+    /** The same after a delay, on which the clock's drift has no effect. */
+    public void later(long delayNanos, Runnable task) {
+        time.later(delayNanos, () -> run(task));
+    }
+
+    /** Opens a storage engine in this process. */
+    public SimulatedShard open(
+            SimulatedDisk disk,
+            Partitioner partitioner,
+            StorageSettings settings,
+            long syncNanos,
+            RandomGenerator forDisk) {
+        SimulatedShard.World world =
+                new SimulatedShard.World(
+                        this, this::later, this::nanos, this::wallMillis, () -> syncNanos, forDisk);
+        return new SimulatedShard(disk, partitioner, settings, world);
+    }
+
+    @Override
+    public void post(Runnable task) {
+        later(0, task);
+    }
+
+    @Override
+    public long nanos() {
+        return originNanos + clock.shownNanos(time.nanos());
+    }
+
+    @Override
+    public long wallMillis() {
+        return time.wallMillis();
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return random;
+    }
+
+    @Override
+    public void send(NodeId to, Message message) {
+        outbox.accept(to, message);
+    }
+
+    @Override
+    public boolean isCongested(NodeId peer) {
+        return isCongested;
+    }
+
+    @Override
+    public final Timer after(long delayNanos, Runnable task) {
+        OneShot timer = new OneShot(task);
+        schedule(delayNanos, timer);
+        return timer;
+    }
+
+    /**
+     * Has the timer run when it is due. A simulation overrides this to inject faults of its own.
+     */
+    protected void schedule(long delayNanos, OneShot timer) {
+        later(clock.realNanos(delayNanos), timer);
+    }
+
+    /** A timer that can be cancelled until its task runs, even while that waits in a mailbox. */
+    protected final class OneShot implements Timer, Runnable {
+
+        private final Runnable task;
+        private boolean isPending = true;
+
+        private OneShot(Runnable task) {
+            this.task = task;
+        }
+
+        public boolean isPending() {
+            return isPending;
+        }
+
+        @Override
+        public void run() {
+            if (isPending) {
+                isPending = false;
+                timersFired++;
+                task.run();
+            }
+        }
+
+        @Override
+        public void cancel() {
+            isPending = false;
+        }
+    }
+}

@@ -1,0 +1,54 @@
+package coterie.replication.testkit;
+
+import java.util.Iterator;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import java.util.stream.LongStream;
+
+/** A range of simulation seeds that includes both ends. */
+public record Seeds(long first, long last) implements Iterable<Long> {
+
+    private static final Pattern RANGE = Pattern.compile("(\\d{1,18})(?:\\.\\.(\\d{1,18}))?");
+
+    /** The seeds of a long test: those of {@code -Dseeds=FIRST..LAST}, or else 1 to the count. */
+    public static Seeds ofLongRun(long count) {
+        return parse(System.getProperty("seeds", "1.." + count));
+    }
+
+    /** Parses {@code FIRST..LAST}, or a single seed. */
+    public static Seeds parse(String text) {
+        Matcher range = RANGE.matcher(text);
+        if (range.matches()) {
+            long first = Long.parseLong(range.group(1));
+            long last = range.group(2) == null ? first : Long.parseLong(range.group(2));
+            if (first <= last) {
+                return new Seeds(first, last);
+            }
+        }
+        throw new IllegalArgumentException(
+                "'" + text + "' is not a range of seeds as 1..1000, or one seed");
+    }
+
+    /** The seeds that follow these, up to the given one. */
+    public Seeds followingUpTo(long end) {
+        return new Seeds(last + 1, end);
+    }
+
+    public long count() {
+        return last - first + 1;
+    }
+
+    public LongStream stream() {
+        return LongStream.rangeClosed(first, last);
+    }
+
+    @Override
+    public String toString() {
+        return first + ".." + last;
+    }
+
+    @Override
+    public Iterator<Long> iterator() {
+        return stream().iterator();
+    }
+}

@@ -1,0 +1,76 @@
+package coterie.replication.transport;
+
+import coterie.replication.membership.metadata.HostPort;
+import coterie.ring.NodeId;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.nio.charset.StandardCharsets;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A fingerprint of the initial members and their addresses: 16 bits per member, in name order.
+ * Nodes with different lists would bootstrap different states, so they reject each other. One wrong
+ * address in 65,536 goes undetected.
+ *
+ * @param marks one per initial member, or empty if the node does not know the initial members
+ */
+record InitialMemberFingerprint(List<Integer> marks) {
+
+    /** The node does not know. */
+    static final InitialMemberFingerprint UNKNOWN = new InitialMemberFingerprint(List.of());
+
+    private static final int BITS = 0xFFFF;
+
+    InitialMemberFingerprint {
+        marks = List.copyOf(marks);
+    }
+
+    static InitialMemberFingerprint of(SortedMap<NodeId, HostPort> initialMembers) {
+        return new InitialMemberFingerprint(
+                initialMembers.values().stream().map(InitialMemberFingerprint::mark).toList());
+    }
+
+    private static int mark(HostPort address) {
+        CRC32C crc = new CRC32C();
+        crc.update(address.toString().getBytes(StandardCharsets.UTF_8));
+        return (int) crc.getValue() & BITS;
+    }
+
+    void put(Output out) {
+        out.varint(marks.size());
+        marks.forEach(out::u16);
+    }
+
+    static InitialMemberFingerprint read(Input in) throws MalformedException {
+        if (in.remaining() == 0) {
+            return UNKNOWN;
+        }
+        int count = in.count(Short.BYTES);
+        List<Integer> marks = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            marks.add(in.u16());
+        }
+        return new InitialMemberFingerprint(marks);
+    }
+
+    /** The first founder that these find elsewhere than the list says, or null if there is none. */
+    Map.@Nullable Entry<NodeId, HostPort> firstDifference(
+            SortedMap<NodeId, HostPort> initialMembers) {
+        if (marks.size() != initialMembers.size()) {
+            return null;
+        }
+        int place = 0;
+        for (Map.Entry<NodeId, HostPort> initialMember : initialMembers.entrySet()) {
+            if (marks.get(place++) != mark(initialMember.getValue())) {
+                return initialMember;
+            }
+        }
+        return null;
+    }
+}

@@ -1,0 +1,70 @@
+package coterie.replication.transport;
+
+import coterie.replication.membership.metadata.HostPort;
+import io.netty.util.NetUtil;
+import io.vertx.core.Context;
+import io.vertx.core.Future;
+import java.net.InetAddress;
+import java.net.UnknownHostException;
+import java.security.Security;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentHashMap;
+
+/**
+ * Resolves host names outside the event loops, because the system's resolver blocks. Each name in
+ * progress has one thread, so a slow name delays no other. Thread-safe.
+ */
+public final class NameLookup {
+
+    /** Uses the system's resolver. */
+    public static final NameLookup SYSTEM = new NameLookup(InetAddress::getByName);
+
+    /** Finds a name's address, and may block. */
+    @FunctionalInterface
+    interface Resolver {
+        InetAddress resolve(String name) throws UnknownHostException;
+    }
+
+    private final Resolver resolver;
+    private final Map<String, CompletableFuture<String>> inProgress = new ConcurrentHashMap<>();
+
+    NameLookup(Resolver resolver) {
+        this.resolver = resolver;
+    }
+
+    /**
+     * Stops the JVM from caching addresses for 30 s and failures for 10 s, which would hide a
+     * member that has moved. It has an effect only before the process's first lookup.
+     */
+    public static void disableCaching() {
+        Security.setProperty("networkaddress.cache.ttl", "0");
+        Security.setProperty("networkaddress.cache.negative.ttl", "0");
+    }
+
+    /** Returns the place with an IP address as its host. A lookup completes on the context. */
+    public Future<HostPort> resolve(HostPort place, Context context) {
+        String host = place.host();
+        if (NetUtil.isValidIpV4Address(host) || NetUtil.isValidIpV6Address(host)) {
+            return Future.succeededFuture(place);
+        }
+        CompletableFuture<String> fresh = new CompletableFuture<>();
+        CompletableFuture<String> shared = inProgress.putIfAbsent(host, fresh);
+        if (shared == null) {
+            Thread.ofPlatform().daemon().name("resolve-" + host).start(() -> lookUp(host, fresh));
+        }
+        return Future.fromCompletionStage(shared == null ? fresh : shared, context)
+                .map(address -> new HostPort(address, place.port()));
+    }
+
+    private void lookUp(String host, CompletableFuture<String> result) {
+        try {
+            String address = resolver.resolve(host).getHostAddress();
+            inProgress.remove(host);
+            result.complete(address);
+        } catch (UnknownHostException | RuntimeException e) {
+            inProgress.remove(host);
+            result.completeExceptionally(e);
+        }
+    }
+}

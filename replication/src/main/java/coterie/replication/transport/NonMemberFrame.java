@@ -1,0 +1,66 @@
+package coterie.replication.transport;
+
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import io.vertx.core.buffer.Buffer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Encodes and decodes the single exchange between a non-member and a member. A request replaces the
+ * hello, and a response replaces the welcome. Their payloads are opaque here.
+ */
+final class NonMemberFrame {
+
+    /** What a frame has besides the bytes that it brings: its beginning, and their length. */
+    private static final int MARGIN_BYTES = 16;
+
+    /** The longest request, in bytes: it must fit where a hello is expected. */
+    static final int MAX_BYTES = FrameReader.HANDSHAKE_LIMIT_BYTES - MARGIN_BYTES;
+
+    /** The longest answer, in bytes. */
+    static final int MAX_RESPONSE_BYTES = 8 << 20;
+
+    /** The longest frame with an answer, in bytes. */
+    static final int RESPONSE_LIMIT_BYTES = MAX_RESPONSE_BYTES + MARGIN_BYTES;
+
+    private NonMemberFrame() {}
+
+    static Buffer ask(byte[] request) {
+        return framed(HandshakeFrame.ASK, ProtocolVersion.CURRENT, request);
+    }
+
+    static Buffer answer(ProtocolVersion version, byte[] answer) {
+        return framed(HandshakeFrame.ANSWER, version, answer);
+    }
+
+    private static Buffer framed(int kind, ProtocolVersion version, byte[] bytes) {
+        Output out = HandshakeFrame.begin(kind, version);
+        out.varint(bytes.length);
+        out.bytes(bytes);
+        return HandshakeFrame.framed(out);
+    }
+
+    /** Reads the bytes of a request or an answer, after the beginning of its frame. */
+    static byte[] read(Input in) throws MalformedException {
+        return in.bytes(in.count(1));
+    }
+
+    /** A response or a rejection. */
+    record Reply(@Nullable Buffer answer, Handshake.@Nullable RefusedByPeer rejection) {}
+
+    /** Reads what came back. */
+    static Reply readReply(byte[] bytes, int from, int length) throws MalformedException {
+        Input in = new Input(bytes, from, length);
+        HandshakeFrame frame = HandshakeFrame.read(in);
+        if (frame.kind() == HandshakeFrame.REJECTION) {
+            return new Reply(null, HandshakeFrame.readRejection(in));
+        }
+        if (frame.kind() != HandshakeFrame.ANSWER
+                || !frame.version().isCompatibleWith(ProtocolVersion.CURRENT)) {
+            throw new MalformedException(
+                    "a frame of kind " + frame.kind() + " and protocol " + frame.version());
+        }
+        return new Reply(Buffer.buffer(read(in)), null);
+    }
+}

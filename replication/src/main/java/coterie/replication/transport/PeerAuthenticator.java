@@ -1,0 +1,252 @@
+package coterie.replication.transport;
+
+import coterie.ring.NodeId;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelPipeline;
+import io.netty.handler.codec.ByteToMessageDecoder;
+import io.netty.handler.codec.DecoderException;
+import io.netty.handler.ssl.ClientAuth;
+import io.netty.handler.ssl.NotSslRecordException;
+import io.netty.handler.ssl.SslContext;
+import io.netty.handler.ssl.SslContextBuilder;
+import io.netty.handler.ssl.SslHandler;
+import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.NetSocket;
+import java.security.GeneralSecurityException;
+import java.security.cert.CertificateParsingException;
+import java.security.cert.X509Certificate;
+import java.util.Collection;
+import java.util.List;
+import java.util.Locale;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import javax.naming.InvalidNameException;
+import javax.naming.ldap.LdapName;
+import javax.net.ssl.KeyManagerFactory;
+import javax.net.ssl.SSLException;
+import javax.net.ssl.SSLHandshakeException;
+import javax.net.ssl.SSLPeerUnverifiedException;
+import javax.net.ssl.TrustManagerFactory;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Authenticates connections on the peer port, by mutual TLS or a shared secret. Both work below the
+ * framing, so the handshake is the same with and without them. Thread-safe.
+ */
+public final class PeerAuthenticator {
+
+    /** Lets everybody in. */
+    public static final PeerAuthenticator NONE =
+            new PeerAuthenticator(null, List.of(), Rollout.REQUIRE);
+
+    /** The first byte of a TLS handshake; no frame's length begins with it. */
+    private static final int TLS_HANDSHAKE = 22;
+
+    /**
+     * The stages in which a running cluster adopts stronger authentication. Each is one rolling
+     * restart.
+     */
+    public enum Rollout {
+        /** Accepts both, and gives the weaker one. */
+        ACCEPT,
+        /** Accepts both, and gives the stronger one. */
+        PREFER,
+        REQUIRE
+    }
+
+    private enum Proof {
+        NOTHING,
+        SECRET,
+        CERTIFICATE
+    }
+
+    /** The two ends of mutual TLS. */
+    public record Tls(SslContext listening, SslContext calling) {
+
+        /** Host names are not checked: nodes move, and {@link #vouchesFor} checks their ids. */
+        public static Tls of(
+                KeyManagerFactory keys, TrustManagerFactory trust, List<String> protocols)
+                throws SSLException {
+            return new Tls(
+                    SslContextBuilder.forServer(keys)
+                            .trustManager(trust)
+                            .clientAuth(ClientAuth.REQUIRE)
+                            .protocols(protocols)
+                            .build(),
+                    SslContextBuilder.forClient()
+                            .keyManager(keys)
+                            .trustManager(trust)
+                            .endpointIdentificationAlgorithm(null)
+                            .protocols(protocols)
+                            .build());
+        }
+    }
+
+    private final @Nullable Supplier<Tls> tls;
+    private final List<String> secrets;
+    private final Proof given;
+    private final Proof least;
+
+    /**
+     * @param tls asked for each connection, so that certificates can be renewed; null for none
+     * @param secrets the first is proven to others, and each is accepted, so that one can follow
+     *     another
+     */
+    public PeerAuthenticator(@Nullable Supplier<Tls> tls, List<String> secrets, Rollout rollout) {
+        this.tls = tls;
+        this.secrets = List.copyOf(secrets);
+        Proof withoutTls = secrets.isEmpty() ? Proof.NOTHING : Proof.SECRET;
+        Proof stronger = tls == null ? withoutTls : Proof.CERTIFICATE;
+        Proof weaker = tls == null ? Proof.NOTHING : withoutTls;
+        this.given = rollout == Rollout.ACCEPT ? weaker : stronger;
+        this.least = rollout == Rollout.REQUIRE ? stronger : weaker;
+    }
+
+    /**
+     * Guards a connection that this node has opened. What is written waits until the other side is
+     * proven.
+     */
+    void calling(NetSocket socket) {
+        ChannelPipeline pipeline = pipeline(socket);
+        switch (given) {
+            case NOTHING -> {}
+            case SECRET -> pipeline.addFirst(SharedSecretHandshake.calling(secrets.getFirst()));
+            case CERTIFICATE ->
+                    pipeline.addFirst(
+                            Objects.requireNonNull(tls)
+                                    .get()
+                                    .calling()
+                                    .newHandler(pipeline.channel().alloc()));
+        }
+    }
+
+    /** Guards a connection that it has accepted, by the layer that the first byte asks for. */
+    void listening(NetSocket socket) {
+        pipeline(socket)
+                .addFirst(
+                        new ByteToMessageDecoder() {
+                            @Override
+                            protected void decode(
+                                    ChannelHandlerContext context, ByteBuf in, List<Object> out) {
+                                int first = in.getUnsignedByte(in.readerIndex());
+                                if (first == TLS_HANDSHAKE && tls != null) {
+                                    context.pipeline()
+                                            .replace(
+                                                    this,
+                                                    "tls",
+                                                    tls.get()
+                                                            .listening()
+                                                            .newHandler(context.alloc()));
+                                } else if (first == SharedSecretHandshake.MARK
+                                        && !secrets.isEmpty()) {
+                                    context.pipeline()
+                                            .replace(
+                                                    this,
+                                                    "secret",
+                                                    SharedSecretHandshake.listening(secrets));
+                                } else {
+                                    context.pipeline().remove(this);
+                                }
+                            }
+                        });
+    }
+
+    /**
+     * Why nothing that has come over an accepted connection counts, or null. A layer passes on
+     * nothing unproven.
+     */
+    @Nullable String objection(NetSocket socket) {
+        boolean hasCertificate = pipeline(socket).get(SslHandler.class) != null;
+        boolean hasSecret = pipeline(socket).get(SharedSecretHandshake.class) != null;
+        return switch (least) {
+            case NOTHING -> null;
+            case SECRET ->
+                    hasCertificate || hasSecret
+                            ? null
+                            : "this cluster requires its secret: give --secret-file";
+            case CERTIFICATE ->
+                    hasCertificate
+                            ? null
+                            : "this cluster requires TLS: give --tls.cert, --tls.key and --tls.ca";
+        };
+    }
+
+    /** Whether the other side may be this node: where it has a certificate, that must say so. */
+    static boolean vouchesFor(NetSocket socket, NodeId node) {
+        SslHandler layer = pipeline(socket).get(SslHandler.class);
+        try {
+            return layer == null
+                    || names(
+                            (X509Certificate) layer.engine().getSession().getPeerCertificates()[0],
+                            node);
+        } catch (SSLPeerUnverifiedException _) {
+            return false;
+        }
+    }
+
+    /** Why a layer has given up, or null where the failure is another one. */
+    static @Nullable String distrust(Throwable failure) {
+        return switch (failure instanceof DecoderException ? failure.getCause() : failure) {
+            case NotSslRecordException _ -> "the other side does not use TLS";
+            case SSLHandshakeException rejected -> "TLS failed: " + rejected.getMessage();
+            case GeneralSecurityException rejected -> rejected.getMessage();
+            case null, default -> null;
+        };
+    }
+
+    /**
+     * Whether the first label of one of the certificate's names is the node's id, or a wildcard
+     * that matches it. Ids contain no dots.
+     */
+    public static boolean names(X509Certificate certificate, NodeId node) {
+        return namesOf(certificate).stream()
+                .map(name -> name.toLowerCase(Locale.ROOT).split("\\.", -1)[0])
+                .anyMatch(label -> matches(label, node.value()));
+    }
+
+    private static boolean matches(String label, String id) {
+        int star = label.indexOf('*');
+        return star < 0
+                ? label.equals(id)
+                : id.startsWith(label.substring(0, star))
+                        && id.substring(star).endsWith(label.substring(star + 1));
+    }
+
+    /** A certificate's common name and DNS names. */
+    public static Set<String> namesOf(X509Certificate certificate) {
+        Set<String> names = new TreeSet<>(Set.of(commonNameOf(certificate)));
+        try {
+            Collection<List<?>> others = certificate.getSubjectAlternativeNames();
+            int dnsName = 2;
+            if (others != null) {
+                others.stream()
+                        .filter(name -> name.getFirst().equals(dnsName))
+                        .forEach(name -> names.add(name.get(1).toString()));
+            }
+        } catch (CertificateParsingException _) {
+            return Set.of();
+        }
+        return names;
+    }
+
+    /** The most specific CN of a certificate's subject; empty where it has none. */
+    public static String commonNameOf(X509Certificate certificate) {
+        try {
+            return new LdapName(certificate.getSubjectX500Principal().getName())
+                    .getRdns().reversed().stream()
+                            .filter(part -> part.getType().equals("CN"))
+                            .map(part -> part.getValue().toString())
+                            .findFirst()
+                            .orElse("");
+        } catch (InvalidNameException _) {
+            return "";
+        }
+    }
+
+    private static ChannelPipeline pipeline(NetSocket socket) {
+        return ((NetSocketInternal) socket).channelHandlerContext().pipeline();
+    }
+}

@@ -1,0 +1,151 @@
+package coterie.replication.transport;
+
+import coterie.replication.membership.metadata.HostPort;
+import coterie.ring.ClusterId;
+import coterie.ring.NodeId;
+import java.time.Duration;
+import java.util.Collections;
+import java.util.Map;
+import java.util.SortedMap;
+import java.util.TreeMap;
+
+/**
+ * The configuration of a node's peer transport.
+ *
+ * @param clusterId the cluster's bootstrap id; peers with another id are rejected
+ * @param self this node
+ * @param bind where to listen for peers
+ * @param advertised the address for peers, announced in the handshake
+ * @param httpAdvertised the address for clients, announced in the handshake
+ * @param peers the peer addresses of the members at start-up, optionally including this node; all
+ *     other nodes are rejected
+ * @param initialMembers the addresses of the initial members at bootstrap, identical on each of
+ *     them; empty if unknown
+ * @param life the random id of this run of the process, announced in the handshake to distinguish
+ *     two processes with one name; 0 if not needed
+ * @param limits size limits and timeouts
+ * @param guard authenticates peers
+ * @param holdsUpgrade whether the cluster must not yet use features that the previous version lacks
+ */
+public record PeerSettings(
+        ClusterId clusterId,
+        NodeId self,
+        HostPort bind,
+        HostPort advertised,
+        HostPort httpAdvertised,
+        Map<NodeId, HostPort> peers,
+        SortedMap<NodeId, HostPort> initialMembers,
+        long life,
+        Limits limits,
+        PeerAuthenticator guard,
+        boolean holdsUpgrade) {
+
+    public PeerSettings {
+        peers = Map.copyOf(peers);
+        initialMembers = Collections.unmodifiableSortedMap(new TreeMap<>(initialMembers));
+    }
+
+    /** The same with another guard. */
+    public PeerSettings with(PeerAuthenticator other) {
+        return new PeerSettings(
+                clusterId,
+                self,
+                bind,
+                advertised,
+                httpAdvertised,
+                peers,
+                initialMembers,
+                life,
+                limits,
+                other,
+                holdsUpgrade);
+    }
+
+    /** Of a node that cannot tell who founded the cluster. */
+    public PeerSettings(
+            ClusterId clusterId,
+            NodeId self,
+            HostPort bind,
+            HostPort advertised,
+            HostPort httpAdvertised,
+            Map<NodeId, HostPort> peers,
+            Limits limits) {
+        this(
+                clusterId,
+                self,
+                bind,
+                advertised,
+                httpAdvertised,
+                peers,
+                Collections.emptySortedMap(),
+                0,
+                limits,
+                PeerAuthenticator.NONE,
+                false);
+    }
+
+    /**
+     * Size limits and timeouts.
+     *
+     * @param frameBytes the longest frame accepted from a peer
+     * @param backlogBytes the maximum bytes queued on one connection; further frames are dropped
+     * @param handshake the timeout for connecting, and again for the handshake
+     * @param heartbeat the interval at which an idle side sends heartbeats; a connection is closed
+     *     after {@value Heartbeat#MISSED} silent intervals
+     * @param firstRetry the longest wait before the first attempt to connect again
+     * @param longestRetry the longest wait before any later one
+     * @param answer the timeout for responding to a non-member, from its request until the response
+     *     is written
+     */
+    public record Limits(
+            int frameBytes,
+            int backlogBytes,
+            Duration handshake,
+            Duration heartbeat,
+            Duration firstRetry,
+            Duration longestRetry,
+            Duration answer) {
+
+        /** Room in a frame for all that is not a value: key, context, dots, content types. */
+        static final int FRAME_MARGIN_BYTES = 1 << 20;
+
+        /**
+         * An object may grow to this many times the limit of a value, before a write is rejected.
+         */
+        private static final int OBJECT_FACTOR = 10;
+
+        /** Below this a burst of small messages would be dropped. */
+        private static final int MIN_BACKLOG_BYTES = 32 << 20;
+
+        public Limits {
+            if (frameBytes < FrameReader.HANDSHAKE_LIMIT_BYTES
+                    || backlogBytes < frameBytes + FrameReader.HEADER_BYTES) {
+                throw new IllegalArgumentException(
+                        "a frame of "
+                                + frameBytes
+                                + " bytes must have room for a handshake, "
+                                + "and a backlog of "
+                                + backlogBytes
+                                + " bytes for a frame");
+            }
+        }
+
+        /**
+         * The limits where a value may have so many bytes: the largest object fits a frame, and two
+         * the backlog.
+         */
+        public static Limits forValuesOf(int valueBytes) {
+            int frame =
+                    Math.addExact(
+                            Math.multiplyExact(OBJECT_FACTOR, valueBytes), FRAME_MARGIN_BYTES);
+            return new Limits(
+                    frame,
+                    Math.max(MIN_BACKLOG_BYTES, Math.addExact(frame, frame)),
+                    Duration.ofSeconds(5),
+                    Duration.ofSeconds(1),
+                    Duration.ofMillis(50),
+                    Duration.ofSeconds(5),
+                    Duration.ofSeconds(30));
+        }
+    }
+}

@@ -1,0 +1,36 @@
+package coterie.replication.transport;
+
+import java.util.LinkedHashMap;
+import java.util.SequencedMap;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Logs the rejection of a peer once, although the peer keeps reconnecting. Thread-safe.
+ *
+ * <p>It remembers only recent rejections, so that a port scanner cannot exhaust memory. It may
+ * therefore repeat a message.
+ */
+final class RejectionLog {
+
+    /** How many rejections are remembered. */
+    static final int REMEMBERED = 256;
+
+    private static final Logger LOG = LoggerFactory.getLogger(RejectionLog.class);
+
+    private final SequencedMap<Said, Boolean> said = new LinkedHashMap<>();
+
+    private record Said(String remoteHost, RejectionReason reason, String detail) {}
+
+    /** Logs the rejection, unless it was logged lately. */
+    synchronized boolean log(String remoteHost, RejectionReason reason, String detail) {
+        if (said.put(new Said(remoteHost, reason, detail), true) != null) {
+            return false;
+        }
+        if (said.size() > REMEMBERED) {
+            said.pollFirstEntry();
+        }
+        LOG.warn("rejected a peer at {}: {}", remoteHost, detail);
+        return true;
+    }
+}

@@ -1,0 +1,60 @@
+package coterie.replication.transport;
+
+import coterie.replication.membership.metadata.HostPort;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelException;
+import io.netty.channel.ChannelOption;
+import io.vertx.core.buffer.Buffer;
+import io.vertx.core.internal.buffer.BufferInternal;
+import io.vertx.core.internal.net.NetSocketInternal;
+import io.vertx.core.net.SocketAddress;
+import java.net.InetSocketAddress;
+import java.util.function.Consumer;
+
+/** Socket operations that Vert.x does not offer. */
+public final class Sockets {
+
+    private Sockets() {}
+
+    /**
+     * Where to listen or to connect. Vert.x would ask for an address with a zone as for a name.
+     *
+     * @param place from {@link NameLookup}, since Vert.x would resolve a name on the event loop
+     */
+    public static SocketAddress address(HostPort place) {
+        return place.host().indexOf('%') < 0
+                ? SocketAddress.inetSocketAddress(place.port(), place.host())
+                : SocketAddress.inetSocketAddress(
+                        new InetSocketAddress(place.host(), place.port()));
+    }
+
+    /**
+     * Hands over what the socket brings, good until the call returns. Vert.x's own handler would
+     * first copy it into the heap.
+     */
+    static void receive(NetSocketInternal socket, Consumer<Buffer> chunks) {
+        socket.messageHandler(message -> {
+            ByteBuf bytes = (ByteBuf) message;
+            try {
+                chunks.accept(BufferInternal.buffer(bytes.slice()));
+            } finally {
+                bytes.release();
+            }
+        });
+    }
+
+    /**
+     * Closes as a dying process would: what is written and has not left is lost, and the other side
+     * sees a reset.
+     */
+    static void reset(NetSocketInternal socket) {
+        Channel channel = socket.channelHandlerContext().channel();
+        try {
+            channel.config().setOption(ChannelOption.SO_LINGER, 0);
+        } catch (ChannelException _) {
+            return; // it is closed already
+        }
+        var _ = channel.close();
+    }
+}

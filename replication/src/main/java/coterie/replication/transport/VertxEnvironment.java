@@ -1,0 +1,58 @@
+package coterie.replication.transport;
+
+import coterie.replication.shard.Environment;
+import coterie.replication.transport.message.Message;
+import coterie.ring.NodeId;
+import java.security.SecureRandom;
+import java.util.SplittableRandom;
+import java.util.random.RandomGenerator;
+
+/**
+ * The production {@link Environment} of one shard, backed by its event loop, the system clocks and
+ * the peer connections.
+ */
+final class VertxEnvironment implements Environment {
+
+    private final ShardLoop loop;
+    private final Peers peers;
+    private final RandomGenerator random = new SplittableRandom(new SecureRandom().nextLong());
+
+    VertxEnvironment(ShardLoop loop, Peers peers) {
+        this.loop = loop;
+        this.peers = peers;
+    }
+
+    @Override
+    public long nanos() {
+        return ElapsedTime.nanos();
+    }
+
+    @Override
+    public long wallMillis() {
+        return System.currentTimeMillis();
+    }
+
+    @Override
+    public RandomGenerator random() {
+        return random;
+    }
+
+    @Override
+    public void send(NodeId to, Message message) {
+        if (to.equals(peers.self())) {
+            loop.execute(() -> peers.received(to, message));
+        } else if (!loop.send(to, message)) {
+            peers.dropped();
+        }
+    }
+
+    @Override
+    public boolean isCongested(NodeId peer) {
+        return loop.isCongested(peer);
+    }
+
+    @Override
+    public Timer after(long delayNanos, Runnable task) {
+        return loop.schedule(delayNanos, task);
+    }
+}

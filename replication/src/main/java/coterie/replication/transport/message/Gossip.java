@@ -1,0 +1,206 @@
+package coterie.replication.transport.message;
+
+import coterie.ring.Epoch;
+import coterie.ring.NodeId;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.util.List;
+
+/**
+ * A message of the failure detector: a request, or a response with the same id. It goes to a node's
+ * first shard.
+ */
+public sealed interface Gossip extends NodeMessage {
+
+    /**
+     * Asks whether the node is there. Answered by {@link Pong}.
+     *
+     * @param load how busy the sender is, 0 to 255
+     * @param rumours what the sender has to tell; first what is said of the receiver, if that is
+     *     bad
+     */
+    record Ping(long id, Epoch epoch, int load, List<Rumour> rumours) implements Gossip {
+
+        static final int KIND = 0x05;
+
+        public Ping {
+            rumours = List.copyOf(rumours);
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u8(load);
+            Rumour.encode(out, rumours);
+        }
+
+        static Ping decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Ping(id, epoch, in.u8(), Rumour.decode(in));
+        }
+    }
+
+    /**
+     * Acknowledges a {@link Ping}.
+     *
+     * @param load how busy it is, 0 to 255
+     * @param oldestHintMillis the age of the oldest hint that it holds for anybody, or {@link
+     *     #NO_HINT}
+     * @param rumours the piggybacked rumours; first the sender's own refutation, or the rumour
+     *     about the receiver
+     */
+    record Pong(long id, Epoch epoch, int load, long oldestHintMillis, List<Rumour> rumours)
+            implements Gossip {
+
+        static final int KIND = 0x85;
+
+        /** In place of an age: there is no hint. */
+        public static final long NO_HINT = -1;
+
+        /**
+         * @throws IllegalArgumentException where the age is neither one nor {@link #NO_HINT}
+         */
+        public Pong {
+            if (oldestHintMillis < NO_HINT) {
+                throw new IllegalArgumentException("a hint of " + oldestHintMillis + " ms");
+            }
+            rumours = List.copyOf(rumours);
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u8(load);
+            out.u64(oldestHintMillis);
+            Rumour.encode(out, rumours);
+        }
+
+        static Pong decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Pong(id, epoch, in.u8(), in.u64(), Rumour.decode(in));
+        }
+    }
+
+    /** Asks to ping a node that has not answered the sender. Answered by {@link Relayed}. */
+    record PingRequest(long id, Epoch epoch, NodeId target, List<Rumour> rumours)
+            implements Gossip {
+
+        static final int KIND = 0x07;
+
+        public PingRequest {
+            rumours = List.copyOf(rumours);
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putNode(out, target);
+            Rumour.encode(out, rumours);
+        }
+
+        static PingRequest decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new PingRequest(id, epoch, MessageFields.node(in), Rumour.decode(in));
+        }
+    }
+
+    /**
+     * The result of a {@link PingRequest}. A node also reports failure, to show that it heard the
+     * requester.
+     */
+    record Relayed(long id, Epoch epoch, boolean reached, List<Rumour> rumours) implements Gossip {
+
+        static final int KIND = 0x88;
+        private static final int REACHED = 1;
+
+        public Relayed {
+            rumours = List.copyOf(rumours);
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u8(reached ? REACHED : 0);
+            Rumour.encode(out, rumours);
+        }
+
+        static Relayed decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Relayed(id, epoch, (in.u8() & REACHED) != 0, Rumour.decode(in));
+        }
+    }
+
+    /**
+     * Reconciles the sender's view of all members with the receiver's. Answered by {@link
+     * PushPulled}.
+     *
+     * @param digest of the sender's view
+     * @param states the sender's view, or empty while the digests may be equal
+     */
+    record PushPull(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
+
+        static final int KIND = 0x08;
+
+        public PushPull {
+            states = List.copyOf(states);
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u64(digest);
+            Rumour.encode(out, states);
+        }
+
+        static PushPull decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new PushPull(id, epoch, in.u64(), Rumour.decode(in));
+        }
+    }
+
+    /**
+     * The responder's view of all members.
+     *
+     * @param digest of that view
+     * @param states the view, or empty if the digests were equal
+     */
+    record PushPulled(long id, Epoch epoch, long digest, List<Rumour> states) implements Gossip {
+
+        static final int KIND = 0x89;
+
+        public PushPulled {
+            states = List.copyOf(states);
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u64(digest);
+            Rumour.encode(out, states);
+        }
+
+        static PushPulled decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new PushPulled(id, epoch, in.u64(), Rumour.decode(in));
+        }
+    }
+}

@@ -1,0 +1,221 @@
+package coterie.replication.transport.message;
+
+import coterie.replication.api.ReplicaCount;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.StoredRecord;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import coterie.storage.codec.VersionCodec;
+import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.VersionDigest;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.BitSet;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** Encodes and decodes the fields that several messages share. */
+final class MessageFields {
+
+    private static final int PRESENT = 1;
+
+    /** A bucket, a key and a digest. */
+    private static final int MIN_VERSION_BYTES = 4 + 2 * Long.BYTES;
+
+    /** No actors, no vector and no single dots. */
+    private static final int MIN_CONTEXT_BYTES = 3;
+
+    private MessageFields() {}
+
+    static void putKey(Output out, Key key) {
+        putBucket(out, key.bucket());
+        putBytes(out, key.bytes());
+    }
+
+    static Key key(Input in) throws MalformedException {
+        return Key.of(bucket(in), bytes(in));
+    }
+
+    static void putBucket(Output out, String bucket) {
+        out.text(bucket);
+    }
+
+    static String bucket(Input in) throws MalformedException {
+        String bucket = in.text();
+        if (!Key.isBucket(bucket) && !Key.isOwnBucket(bucket)) {
+            throw new MalformedException("'" + bucket + "' is not a valid bucket name");
+        }
+        return bucket;
+    }
+
+    static void putBytes(Output out, byte[] bytes) {
+        out.varint(bytes.length);
+        out.bytes(bytes);
+    }
+
+    static byte[] bytes(Input in) throws MalformedException {
+        return in.bytes(in.count(1));
+    }
+
+    static void putNode(Output out, NodeId node) {
+        out.text(node.value());
+    }
+
+    static NodeId node(Input in) throws MalformedException {
+        return new NodeId(in.text());
+    }
+
+    static int copies(Input in) throws MalformedException {
+        int copies = in.u8();
+        if (copies < 1 || copies > StoredRecord.MAX_COPIES) {
+            throw new MalformedException(
+                    copies + " replicas; 1 to " + StoredRecord.MAX_COPIES + " are allowed");
+        }
+        return copies;
+    }
+
+    /** The words of {@link ReplicaCount.Word} on the wire, where no number can be: append only. */
+    private static final List<ReplicaCount> WORDS =
+            List.of(ReplicaCount.Word.ONE, ReplicaCount.Word.QUORUM, ReplicaCount.Word.ALL);
+
+    private static final int FIRST_WORD = 0x80;
+
+    static void putRequired(Output out, ReplicaCount required) {
+        if (required instanceof ReplicaCount.Exactly exactly) {
+            out.u8(exactly.value());
+        } else {
+            out.u8(FIRST_WORD + WORDS.indexOf(required));
+        }
+    }
+
+    /** How many of n must answer. */
+    static ReplicaCount required(Input in, int n) throws MalformedException {
+        int code = in.u8();
+        if (code >= FIRST_WORD && code < FIRST_WORD + WORDS.size()) {
+            return WORDS.get(code - FIRST_WORD);
+        }
+        if (code < 1 || code > n) {
+            throw new MalformedException(code + " answers of " + n + " replicas");
+        }
+        return new ReplicaCount.Exactly(code);
+    }
+
+    static PartitionId partition(Input in) throws MalformedException {
+        return new PartitionId(in.u16());
+    }
+
+    static void putOptionalKey(Output out, @Nullable Key key) {
+        out.u8(key != null ? PRESENT : 0);
+        if (key != null) {
+            putKey(out, key);
+        }
+    }
+
+    static @Nullable Key optionalKey(Input in) throws MalformedException {
+        return (in.u8() & PRESENT) != 0 ? key(in) : null;
+    }
+
+    static void putDigest(Output out, VersionDigest digest) {
+        out.u64(digest.high());
+        out.u64(digest.low());
+    }
+
+    static VersionDigest digest(Input in) throws MalformedException {
+        return new VersionDigest(in.u64(), in.u64());
+    }
+
+    static void putVersions(Output out, List<ExpectedVersion> versions) {
+        out.varint(versions.size());
+        for (ExpectedVersion version : versions) {
+            putKey(out, version.key());
+            putDigest(out, version.digest());
+        }
+    }
+
+    static List<ExpectedVersion> versions(Input in, int most) throws MalformedException {
+        int count = atMost(most, in.count(MIN_VERSION_BYTES), "versions");
+        List<ExpectedVersion> versions = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            versions.add(new ExpectedVersion(key(in), digest(in)));
+        }
+        return versions;
+    }
+
+    static void putContexts(Output out, List<CausalContext> contexts) {
+        out.varint(contexts.size());
+        contexts.forEach(context -> VersionCodec.encode(out, context));
+    }
+
+    static List<CausalContext> contexts(Input in, int most) throws MalformedException {
+        int count = atMost(most, in.count(MIN_CONTEXT_BYTES), "contexts");
+        List<CausalContext> contexts = new ArrayList<>(count);
+        for (int i = 0; i < count; i++) {
+            contexts.add(VersionCodec.decodeContext(in));
+        }
+        return contexts;
+    }
+
+    /** Places in a list that a request has brought. */
+    static void putPlaces(Output out, BitSet places) {
+        putBytes(out, places.toByteArray());
+    }
+
+    static BitSet places(Input in, int most) throws MalformedException {
+        return BitSet.valueOf(in.bytes(atMost(most / Byte.SIZE, in.count(1), "bytes")));
+    }
+
+    /** Split leaves have a wider form, and so need a kind of message of their own. */
+    static void putLeaves(Output out, LeafRun leaves) {
+        if (leaves.splits() == 0) {
+            out.u16(leaves.first());
+            out.u16(leaves.last());
+        } else {
+            out.u8(leaves.splits());
+            out.u32(leaves.first());
+            out.u32(leaves.last());
+        }
+    }
+
+    static LeafRun leaves(Input in, boolean areSplit) throws MalformedException {
+        return areSplit
+                ? new LeafRun(in.u8(), in.u32(), in.u32())
+                : new LeafRun(0, in.u16(), in.u16());
+    }
+
+    static int atMost(int most, int number, String what) throws MalformedException {
+        if (number > most) {
+            throw new MalformedException(number + " where there are " + most + " " + what);
+        }
+        return number;
+    }
+
+    /** A number that is never negative. */
+    static int count(Input in) throws MalformedException {
+        int count = in.u32();
+        if (count < 0) {
+            throw new MalformedException("a count of " + Integer.toUnsignedLong(count));
+        }
+        return count;
+    }
+
+    /** Appends two times as a message's last fields, and omits a trailing {@link Value#NO_TIME}. */
+    static void putTimes(Output out, long first, long second) {
+        if (first != Value.NO_TIME || second != Value.NO_TIME) {
+            out.u64(first);
+        }
+        if (second != Value.NO_TIME) {
+            out.u64(second);
+        }
+    }
+
+    /** Reads such a time. One before 1970 or after 9999 counts as none. */
+    static long time(Input in) throws MalformedException {
+        long millis = in.remaining() < Long.BYTES ? Value.NO_TIME : in.u64();
+        return millis < 0 || millis > Value.MAX_EXPIRY_MILLIS ? Value.NO_TIME : millis;
+    }
+}

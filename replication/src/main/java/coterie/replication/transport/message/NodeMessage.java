@@ -1,0 +1,12 @@
+package coterie.replication.transport.message;
+
+/** A message for a node as a whole rather than for a key. It goes to the node's first shard. */
+public sealed interface NodeMessage extends Message
+        permits Gossip, ConsensusMessage, RingReport, LeaseGrant, RollbackMessage {
+
+    /** None: what is an answer says itself to what. */
+    @Override
+    default long id() {
+        return 0;
+    }
+}

@@ -1,0 +1,88 @@
+package coterie.replication.transport.message;
+
+import coterie.storage.KeyRange;
+import coterie.storage.RangeScan;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+
+/**
+ * What a replica is asked for in a range read: the first keys of a range, including deleted ones.
+ *
+ * @param withValues whether to send values as well as stamps
+ * @param maxBytes the size of the stored rows at which the page ends
+ * @param n the N of the read, and
+ * @param r its R: the receiver says whether its reply counts towards them
+ */
+public record RangeFetch(
+        KeyRange keys,
+        boolean isStrong,
+        boolean withValues,
+        int maxRows,
+        int maxBytes,
+        int n,
+        int r) {
+
+    public static final int MAX_ROWS = 1_000;
+
+    /** Leaves room for one more record of the maximum size in a frame. */
+    public static final int MAX_BYTES = 512 << 10;
+
+    private static final int STRONG = 1;
+    private static final int VALUES = 2;
+    private static final int REVERSE = 4;
+    private static final int FROM = 8;
+    private static final int BEFORE = 16;
+
+    public RangeScan.OfRecords records() {
+        return new RangeScan.OfRecords(keys, maxRows, maxBytes);
+    }
+
+    public RangeScan.OfCells cells() {
+        return new RangeScan.OfCells(keys, maxRows, maxBytes);
+    }
+
+    void encode(Output out) {
+        byte[] from = keys.from();
+        byte[] before = keys.before();
+        out.u8(
+                (isStrong ? STRONG : 0)
+                        | (withValues ? VALUES : 0)
+                        | (keys.reverse() ? REVERSE : 0)
+                        | (from != null ? FROM : 0)
+                        | (before != null ? BEFORE : 0));
+        MessageFields.putBucket(out, keys.bucket());
+        out.u16(keys.partition().value());
+        MessageFields.putBytes(out, keys.prefix());
+        if (from != null) {
+            MessageFields.putBytes(out, from);
+        }
+        if (before != null) {
+            MessageFields.putBytes(out, before);
+        }
+        out.u16(maxRows);
+        out.u32(maxBytes);
+        out.u8(n);
+        out.u8(r);
+    }
+
+    static RangeFetch decode(Input in) throws MalformedException {
+        int flags = in.u8();
+        KeyRange keys =
+                new KeyRange(
+                        MessageFields.bucket(in),
+                        MessageFields.partition(in),
+                        MessageFields.bytes(in),
+                        (flags & FROM) != 0 ? MessageFields.bytes(in) : null,
+                        (flags & BEFORE) != 0 ? MessageFields.bytes(in) : null,
+                        (flags & REVERSE) != 0);
+        return new RangeFetch(
+                keys,
+                (flags & STRONG) != 0,
+                (flags & VALUES) != 0,
+                MessageFields.atMost(MAX_ROWS, in.u16(), "rows"),
+                MessageFields.atMost(MAX_BYTES, MessageFields.count(in), "bytes"),
+                MessageFields.copies(in),
+                MessageFields.copies(in));
+    }
+}

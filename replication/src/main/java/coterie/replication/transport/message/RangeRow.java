@@ -1,0 +1,88 @@
+package coterie.replication.transport.message;
+
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.strong.register.RegisterCodec;
+import coterie.replication.strong.register.Version;
+import coterie.ring.Key;
+import coterie.storage.Stamp;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import coterie.storage.codec.ChangeCodec;
+import coterie.storage.codec.VersionCodec;
+import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One replica's state of one key in a range read.
+ *
+ * @param stamp equal on replicas with equal states; null if the key must be read alone
+ * @param siblings an ordinary key's record, if values were requested
+ * @param found a strong key's value, if it has one and values were requested
+ */
+@SuppressWarnings("ArrayRecordComponent") // never compared
+public record RangeRow(
+        byte[] key,
+        @Nullable Stamp stamp,
+        @Nullable Siblings siblings,
+        StrongOutcome.@Nullable Found found) {
+
+    private static final int STAMP = 1;
+    private static final int SIBLINGS = 2;
+    private static final int FOUND = 4;
+
+    public RangeRow {
+        if (key.length < 1 || key.length > Key.MAX_KEY_BYTES) {
+            throw new IllegalArgumentException("a key of " + key.length + " bytes");
+        }
+    }
+
+    /** A key whose state on this replica cannot be used without a read of its own. */
+    public static RangeRow unsettled(Key key) {
+        return new RangeRow(key.bytes(), null, null, null);
+    }
+
+    /** The approximate memory that it holds. */
+    public long heapBytes() {
+        return key.length
+                + (siblings == null ? 0 : siblings.heapBytes())
+                + (found == null ? 0 : found.content().sizeBytes());
+    }
+
+    void encode(Output out) {
+        MessageFields.putBytes(out, key);
+        out.u8(
+                (stamp != null ? STAMP : 0)
+                        | (siblings != null ? SIBLINGS : 0)
+                        | (found != null ? FOUND : 0));
+        if (stamp != null) {
+            ChangeCodec.put(out, stamp);
+        }
+        if (siblings != null) {
+            VersionCodec.encode(out, siblings);
+        }
+        if (found != null) {
+            RegisterCodec.encode(out, found.version());
+            VersionCodec.encode(out, found.content());
+        }
+    }
+
+    static RangeRow decode(Input in) throws MalformedException {
+        byte[] key = MessageFields.bytes(in);
+        int flags = in.u8();
+        return new RangeRow(
+                key,
+                (flags & STAMP) != 0 ? ChangeCodec.stamp(in) : null,
+                (flags & SIBLINGS) != 0 ? VersionCodec.decodeSiblings(in) : null,
+                (flags & FOUND) != 0 ? decodeFound(in) : null);
+    }
+
+    private static StrongOutcome.Found decodeFound(Input in) throws MalformedException {
+        Version version = RegisterCodec.decodeVersion(in);
+        if (VersionCodec.decodeValue(in) instanceof Content content) {
+            return new StrongOutcome.Found(version, content);
+        }
+        throw new MalformedException("a tombstone as a strong key's value");
+    }
+}

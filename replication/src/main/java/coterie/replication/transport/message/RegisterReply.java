@@ -1,0 +1,234 @@
+package coterie.replication.transport.message;
+
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.strong.register.AcceptorMessageCodec;
+import coterie.replication.strong.register.AcceptorReply;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.RegisterCodec;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/** The reply to the {@link RegisterRequest} with the same id. */
+public sealed interface RegisterReply extends PeerReply {
+
+    /**
+     * An acceptor's response.
+     *
+     * @param ageNanos how long it has held the version of a lock that it reports, or 0
+     */
+    record AcceptorResponse(long id, Epoch epoch, AcceptorReply answer, long ageNanos)
+            implements RegisterReply {
+
+        public AcceptorResponse(long id, Epoch epoch, AcceptorReply answer) {
+            this(id, epoch, answer, 0);
+        }
+
+        static final int KIND = 0xB0;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            AcceptorMessageCodec.encode(out, answer);
+            if (ageNanos != 0) {
+                out.u64(ageNanos);
+            }
+        }
+
+        /** Null where the answer is one of a newer version. */
+        static @Nullable AcceptorResponse decode(long id, Epoch epoch, Input in)
+                throws MalformedException {
+            AcceptorReply answer = AcceptorMessageCodec.decodeAnswer(in);
+            return answer == null
+                    ? null
+                    : new AcceptorResponse(
+                            id,
+                            epoch,
+                            answer,
+                            in.remaining() < Long.BYTES ? 0 : Math.max(0, in.u64()));
+        }
+    }
+
+    /** The result of a forwarded client request. */
+    record ProposeReply(long id, Epoch epoch, StrongOutcome outcome) implements RegisterReply {
+
+        static final int KIND = 0xB1;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            StrongCodec.encode(out, outcome);
+        }
+
+        /** Null where the outcome is one of a newer version. */
+        static @Nullable ProposeReply decode(long id, Epoch epoch, Input in)
+                throws MalformedException {
+            StrongOutcome outcome = StrongCodec.decodeOutcome(in);
+            return outcome == null ? null : new ProposeReply(id, epoch, outcome);
+        }
+    }
+
+    /**
+     * A page of what a replica holds.
+     *
+     * @param resumeAfter where the next page begins, or null after the last one
+     */
+    record Registers(long id, Epoch epoch, List<Held> registers, @Nullable Key resumeAfter)
+            implements RegisterReply {
+
+        static final int KIND = 0xB2;
+
+        /** A bucket, a key, a ballot and a state. */
+        private static final int MIN_BYTES = 4 + 2 * (2 + Long.BYTES) + 4;
+
+        public Registers {
+            registers = List.copyOf(registers);
+        }
+
+        /** One register of a page. */
+        public record Held(Key key, AcceptorRequest.Copy copy) {}
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putOptionalKey(out, resumeAfter);
+            out.varint(registers.size());
+            for (Held held : registers) {
+                MessageFields.putKey(out, held.key());
+                RegisterCodec.encode(out, held.copy().ballot());
+                RegisterCodec.encode(out, held.copy().state());
+            }
+        }
+
+        static Registers decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key resumeAfter = MessageFields.optionalKey(in);
+            int count =
+                    MessageFields.atMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
+            List<Held> registers = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                Key key = MessageFields.key(in);
+                Ballot ballot = RegisterCodec.decodeBallot(in);
+                registers.add(
+                        new Held(
+                                key,
+                                new AcceptorRequest.Copy(ballot, RegisterCodec.decodeState(in))));
+            }
+            return new Registers(id, epoch, registers, resumeAfter);
+        }
+    }
+
+    /**
+     * What registers a replica holds, in the byte order of their keys.
+     *
+     * @param hasMore whether there are others behind the last one
+     */
+    record Listed(long id, Epoch epoch, List<Entry> entries, boolean hasMore)
+            implements RegisterReply {
+
+        static final int KIND = 0xB3;
+
+        private static final int HAS_MORE = 1;
+        private static final int PRESENT = 1;
+
+        /** A key, flags and a ballot. */
+        private static final int MIN_BYTES = 2 + 1 + 2 + Long.BYTES;
+
+        /**
+         * @throws IllegalArgumentException where more is to follow nothing
+         */
+        public Listed {
+            entries = List.copyOf(entries);
+            if (hasMore && entries.isEmpty()) {
+                throw new IllegalArgumentException("more registers, but behind none");
+            }
+        }
+
+        /**
+         * One of them.
+         *
+         * @param ballot of its state
+         * @param isPresent whether there is a value
+         */
+        @SuppressWarnings("ArrayRecordComponent") // part of a message, compared by nobody
+        public record Entry(byte[] key, Ballot ballot, boolean isPresent) {}
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u8(hasMore ? HAS_MORE : 0);
+            out.varint(entries.size());
+            for (Entry entry : entries) {
+                MessageFields.putBytes(out, entry.key());
+                out.u8(entry.isPresent() ? PRESENT : 0);
+                RegisterCodec.encode(out, entry.ballot());
+            }
+        }
+
+        static Listed decode(long id, Epoch epoch, Input in) throws MalformedException {
+            boolean hasMore = (in.u8() & HAS_MORE) != 0;
+            int count =
+                    MessageFields.atMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(MIN_BYTES), "registers");
+            List<Entry> entries = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                byte[] key = MessageFields.bytes(in);
+                boolean isPresent = (in.u8() & PRESENT) != 0;
+                entries.add(new Entry(key, RegisterCodec.decodeBallot(in), isPresent));
+            }
+            return new Listed(id, epoch, entries, hasMore);
+        }
+    }
+
+    /** The keys for which the replica has a lower ballot than the requester. */
+    record Behind(long id, Epoch epoch, List<Key> keys) implements RegisterReply {
+
+        static final int KIND = 0xB4;
+
+        private static final int MIN_KEY_BYTES = 4;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.varint(keys.size());
+            keys.forEach(key -> MessageFields.putKey(out, key));
+        }
+
+        static Behind decode(long id, Epoch epoch, Input in) throws MalformedException {
+            int count =
+                    MessageFields.atMost(
+                            RegisterRequest.MAX_REGISTERS, in.count(MIN_KEY_BYTES), "registers");
+            List<Key> keys = new ArrayList<>(count);
+            for (int i = 0; i < count; i++) {
+                keys.add(MessageFields.key(in));
+            }
+            return new Behind(id, epoch, keys);
+        }
+    }
+}

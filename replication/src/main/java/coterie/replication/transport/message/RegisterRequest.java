@@ -1,0 +1,279 @@
+package coterie.replication.transport.message;
+
+import coterie.replication.api.StrongRequest;
+import coterie.replication.strong.register.AcceptorMessageCodec;
+import coterie.replication.strong.register.AcceptorRequest;
+import coterie.replication.strong.register.Ballot;
+import coterie.replication.strong.register.FencingToken;
+import coterie.replication.strong.register.RegisterCodec;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.Partitioner;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A request between nodes about strong keys. It is rejected if their epochs differ.
+ *
+ * @param <R> the reply
+ */
+public sealed interface RegisterRequest<R extends RegisterReply> extends PeerRequest<R> {
+
+    /** The most registers of one {@link Fetch}, {@link Compare} or {@link ListRegisters}. */
+    int MAX_REGISTERS = 512;
+
+    /** After so many bytes of values such a page ends, but for its first register. */
+    int REGISTERS_BYTES = 512 << 10;
+
+    /** The role that serves it compares the epochs itself. */
+    @Override
+    default boolean acceptsAnyEpoch() {
+        return true;
+    }
+
+    /** A request to an acceptor. Answered by {@link RegisterReply.AcceptorResponse}. */
+    record Ask(long id, Epoch epoch, Key key, AcceptorRequest request, int timeoutMillis)
+            implements RegisterRequest<RegisterReply.AcceptorResponse> {
+
+        static final int KIND = 0x20;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partitioner.of(key);
+        }
+
+        @Override
+        public Timing timing() {
+            return request instanceof AcceptorRequest.Read ? Timing.IMMEDIATE : Timing.PROMPT;
+        }
+
+        @Override
+        public Class<RegisterReply.AcceptorResponse> replyType() {
+            return RegisterReply.AcceptorResponse.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putKey(out, key);
+            out.u32(timeoutMillis);
+            AcceptorMessageCodec.encode(out, request);
+        }
+
+        static Ask decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.key(in);
+            int timeoutMillis = MessageFields.count(in);
+            return new Ask(id, epoch, key, AcceptorMessageCodec.decodeRequest(in), timeoutMillis);
+        }
+    }
+
+    /**
+     * Hands a client's request to the node that proposes the key's changes. Answered by {@link
+     * RegisterReply.ProposeReply}; a duplicate, known by sender and id, gets the first one's
+     * answer.
+     *
+     * @param action null for a read that could not be answered without a round
+     * @param fence the lock's token with which the client came, or null
+     */
+    record Propose(
+            long id,
+            Epoch epoch,
+            Key key,
+            StrongRequest.Action action,
+            @Nullable FencingToken fence,
+            int timeoutMillis,
+            boolean isTraced)
+            implements RegisterRequest<RegisterReply.ProposeReply> {
+
+        static final int KIND = 0x21;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partitioner.of(key);
+        }
+
+        @Override
+        public Class<RegisterReply.ProposeReply> replyType() {
+            return RegisterReply.ProposeReply.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            MessageFields.putKey(out, key);
+            out.u32(timeoutMillis);
+            StrongCodec.encode(out, action);
+            RegisterCodec.encode(out, fence);
+            out.u8(isTraced ? 1 : 0);
+            if (action instanceof StrongRequest.Intend intend && intend.mayWait()) {
+                out.u8(1);
+            }
+        }
+
+        static Propose decode(long id, Epoch epoch, Input in) throws MalformedException {
+            Key key = MessageFields.key(in);
+            int timeoutMillis = MessageFields.count(in);
+            StrongRequest.Action action = StrongCodec.decodeAction(in);
+            FencingToken fence = RegisterCodec.decodeFence(in);
+            boolean isTraced = in.u8() != 0;
+            if (action instanceof StrongRequest.Intend intend
+                    && in.remaining() > 0
+                    && in.u8() == 1) {
+                action = new StrongRequest.Intend(intend.intent(), intend.condition(), true);
+            }
+            return new Propose(id, epoch, key, action, fence, timeoutMillis, isTraced);
+        }
+    }
+
+    /**
+     * Requests the next page of a partition's registers, for a replica that has yet to learn the
+     * chosen values. Answered by {@link RegisterReply.Registers}, or rejected by a replica that is
+     * itself incomplete.
+     *
+     * @param after the last key of the page before, or null
+     * @param salvages whether incomplete data is acceptable, because an operator has accepted a
+     *     loss
+     */
+    record Fetch(long id, Epoch epoch, PartitionId partition, @Nullable Key after, boolean salvages)
+            implements RegisterRequest<RegisterReply.Registers> {
+
+        static final int KIND = 0x22;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Class<RegisterReply.Registers> replyType() {
+            return RegisterReply.Registers.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            MessageFields.putOptionalKey(out, after);
+            out.u8(salvages ? 1 : 0);
+        }
+
+        static Fetch decode(long id, Epoch epoch, Input in) throws MalformedException {
+            return new Fetch(
+                    id,
+                    epoch,
+                    MessageFields.partition(in),
+                    MessageFields.optionalKey(in),
+                    in.u8() != 0);
+        }
+    }
+
+    /**
+     * Requests the next registers of a bucket in one partition, with or without a value, in key
+     * byte order. Answered by {@link RegisterReply.Listed}, or rejected by an incomplete replica.
+     *
+     * @param keys the range, as for ordinary keys
+     */
+    record ListRegisters(PeerRequest.ListKeys keys)
+            implements RegisterRequest<RegisterReply.Listed> {
+
+        static final int KIND = 0x23;
+
+        @Override
+        public long id() {
+            return keys.id();
+        }
+
+        @Override
+        public Epoch epoch() {
+            return keys.epoch();
+        }
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return keys.partition();
+        }
+
+        @Override
+        public Timing timing() {
+            return Timing.PROMPT;
+        }
+
+        @Override
+        public Class<RegisterReply.Listed> replyType() {
+            return RegisterReply.Listed.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            keys.encode(out);
+        }
+    }
+
+    /**
+     * Tells a replica which ballots the sender holds. Answered by {@link RegisterReply.Behind}.
+     *
+     * @param ballots of the states of some keys of the partition
+     */
+    record Compare(long id, Epoch epoch, PartitionId partition, SortedMap<Key, Ballot> ballots)
+            implements RegisterRequest<RegisterReply.Behind> {
+
+        static final int KIND = 0x24;
+
+        @Override
+        public PartitionId partition(Partitioner partitioner) {
+            return partition;
+        }
+
+        @Override
+        public Class<RegisterReply.Behind> replyType() {
+            return RegisterReply.Behind.class;
+        }
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u16(partition.value());
+            out.varint(ballots.size());
+            ballots.forEach((key, ballot) -> {
+                MessageFields.putKey(out, key);
+                RegisterCodec.encode(out, ballot);
+            });
+        }
+
+        static Compare decode(long id, Epoch epoch, Input in) throws MalformedException {
+            PartitionId partition = MessageFields.partition(in);
+            int count = MessageFields.atMost(MAX_REGISTERS, in.count(Long.BYTES), "registers");
+            SortedMap<Key, Ballot> ballots = new TreeMap<>();
+            for (int i = 0; i < count; i++) {
+                ballots.put(MessageFields.key(in), RegisterCodec.decodeBallot(in));
+            }
+            return new Compare(id, epoch, partition, ballots);
+        }
+    }
+}

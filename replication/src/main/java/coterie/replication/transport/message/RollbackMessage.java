@@ -1,0 +1,117 @@
+package coterie.replication.transport.message;
+
+import coterie.ring.Epoch;
+import coterie.storage.binary.Input;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+
+/** A message by which members detect that a data directory was restored from an older copy. */
+public sealed interface RollbackMessage extends NodeMessage {
+
+    /**
+     * A starting node's request that a member return, or store, the node's latest run, for rollback
+     * detection. It goes to the first shard, and the response is {@link WitnessReply}.
+     *
+     * @param life the random id of the run to store, or 0 for a pure query
+     * @param marks the run's progress counter
+     * @param position as in {@link PositionReport}
+     * @param order as in {@link PositionReport}, or 0 if unknown
+     */
+    record WitnessRequest(Epoch epoch, long life, long marks, long position, long order)
+            implements RollbackMessage {
+
+        static final int KIND = 0xA3;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u64(life);
+            out.u64(marks);
+            out.u64(position);
+            out.u64(order);
+        }
+
+        static WitnessRequest decode(Epoch epoch, Input in) throws MalformedException {
+            long life = in.u64();
+            long marks = in.u64();
+            return in.remaining() == 0
+                    ? new WitnessRequest(epoch, life, marks, 0, 0)
+                    : new WitnessRequest(epoch, life, marks, in.u64(), in.u64());
+        }
+    }
+
+    /**
+     * The response to {@link WitnessRequest}: the requester's latest run that the responder has
+     * stored on disk.
+     *
+     * @param life the run's id, or 0 if none is stored
+     * @param marks the run's progress counter
+     * @param position as in {@link PositionReport}
+     * @param order as in {@link PositionReport}, or 0 if unknown
+     */
+    record WitnessReply(Epoch epoch, long life, long marks, long position, long order)
+            implements RollbackMessage {
+
+        /**
+         * The position in a response of version 0.2.0, which does not know {@link PositionReport}.
+         */
+        public static final long NO_POSITIONS = -1;
+
+        static final int KIND = 0xA4;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u64(life);
+            out.u64(marks);
+            out.u64(position);
+            out.u64(order);
+        }
+
+        static WitnessReply decode(Epoch epoch, Input in) throws MalformedException {
+            long life = in.u64();
+            long marks = in.u64();
+            return in.remaining() == 0
+                    ? new WitnessReply(epoch, life, marks, NO_POSITIONS, 0)
+                    : new WitnessReply(epoch, life, marks, in.u64(), in.u64());
+        }
+    }
+
+    /**
+     * A report of the sender's storage position, for rollback detection. It precedes replies, and
+     * has no response.
+     *
+     * @param life the random id of the sender's current run
+     * @param position the sum of its shards' durable commit numbers
+     * @param order the rank of that run among the sender's runs
+     */
+    record PositionReport(Epoch epoch, long life, long position, long order)
+            implements RollbackMessage {
+
+        static final int KIND = 0xA5;
+
+        @Override
+        public int kind() {
+            return KIND;
+        }
+
+        @Override
+        public void encode(Output out) {
+            out.u64(life);
+            out.u64(position);
+            out.u64(order);
+        }
+
+        static PositionReport decode(Epoch epoch, Input in) throws MalformedException {
+            return new PositionReport(epoch, in.u64(), in.u64(), in.u64());
+        }
+    }
+}

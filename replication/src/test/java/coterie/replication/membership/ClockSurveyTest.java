@@ -1,0 +1,97 @@
+package coterie.replication.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.ring.MemberState;
+import coterie.ring.NodeId;
+import coterie.ring.property.Gen;
+import coterie.ring.property.Property;
+import coterie.storage.version.Value;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
+
+class ClockSurveyTest {
+    private static final long NOW = 1_800_000_000_000L;
+    private static final long SECOND_NANOS = 1_000_000_000L;
+
+    private static SortedMap<NodeId, MemberState> members(int active) {
+        return members(active, 0);
+    }
+
+    private static SortedMap<NodeId, MemberState> members(int active, int standbys) {
+        SortedMap<NodeId, MemberState> members = new TreeMap<>();
+        for (int i = 0; i < active + standbys; i++) {
+            members.put(new NodeId("n" + i), i < active ? MemberState.ACTIVE : MemberState.STANDBY);
+        }
+        return members;
+    }
+
+    @Test
+    void standbysNeitherBlockNorOutvoteTheMembersThatStoreData() {
+        ClockSurvey survey = new ClockSurvey();
+        IntStream.range(0, 2).forEach(i -> survey.heard(new NodeId("n" + i), NOW, 0));
+        assertThat(survey.clusterMillis(members(3, 4), SECOND_NANOS, 0)).isEqualTo(NOW);
+
+        IntStream.range(3, 7).forEach(i -> survey.heard(new NodeId("n" + i), 2 * NOW, 0));
+        assertThat(survey.clusterMillis(members(3, 4), SECOND_NANOS, 0)).isEqualTo(NOW);
+    }
+
+    @Test
+    void aStandbyBreaksATie() {
+        ClockSurvey survey = new ClockSurvey();
+        survey.heard(new NodeId("n0"), NOW, 0);
+        assertThat(survey.clusterMillis(members(2, 1), SECOND_NANOS, 0)).isEqualTo(Value.NO_TIME);
+
+        survey.heard(new NodeId("n2"), NOW, 0);
+        assertThat(survey.clusterMillis(members(2, 1), SECOND_NANOS, 0)).isEqualTo(NOW);
+    }
+
+    @Test
+    void aMinorityOfWrongClocksCannotMoveTheTimeWhoeverIsSilent() {
+        Property.forAll(
+                2_000,
+                Gen.longs(),
+                seed -> {
+                    SplittableRandom random = new SplittableRandom(seed);
+                    int count = random.nextInt(1, 10);
+                    long wrong =
+                            NOW
+                                    + random.nextLong(
+                                            -1L << random.nextInt(40), 1L << random.nextInt(40));
+                    ClockSurvey survey = new ClockSurvey();
+                    int right = 0;
+                    for (int i = 0; i < count; i++) {
+                        if (i < (count - 1) / 2) {
+                            survey.heard(new NodeId("n" + i), wrong, 0);
+                        } else if (random.nextInt(4) > 0) {
+                            survey.heard(new NodeId("n" + i), NOW, 0);
+                            right++;
+                        }
+                    }
+                    long time = survey.clusterMillis(members(count), SECOND_NANOS, 0);
+                    if (time != Value.NO_TIME || right > count / 2) {
+                        assertThat(time)
+                                .isBetween(
+                                        NOW - ClockSurvey.AGREEMENT_MILLIS,
+                                        NOW + ClockSurvey.AGREEMENT_MILLIS);
+                    }
+                });
+    }
+
+    @Test
+    void aReportAdvancesUntilItIsTooOldOrWithdrawn() {
+        ClockSurvey survey = new ClockSurvey();
+        NodeId only = new NodeId("n0");
+        survey.heard(only, NOW, 0);
+        assertThat(survey.clusterMillis(members(1), SECOND_NANOS, SECOND_NANOS))
+                .isEqualTo(NOW + 1_000);
+        assertThat(survey.clusterMillis(members(1), SECOND_NANOS, SECOND_NANOS + 1))
+                .isEqualTo(Value.NO_TIME);
+        survey.heard(only, NOW, 0);
+        survey.heard(only, Value.NO_TIME, 0);
+        assertThat(survey.clusterMillis(members(1), SECOND_NANOS, 0)).isEqualTo(Value.NO_TIME);
+    }
+}

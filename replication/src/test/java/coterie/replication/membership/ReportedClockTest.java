@@ -1,0 +1,59 @@
+package coterie.replication.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.shard.ClusterClock;
+import coterie.replication.testkit.FakeEnvironment;
+import coterie.replication.transport.message.RingReport;
+import coterie.replication.transport.message.TransferStatus;
+import coterie.ring.Epoch;
+import coterie.storage.testkit.VirtualTime;
+import org.junit.jupiter.api.Test;
+
+class ReportedClockTest {
+
+    private static final long STEP_MILLIS = 60_000;
+    private static final long HOUR_MILLIS = ReportedClock.DISTRUST_NANOS / 1_000_000;
+
+    private long skewMillis;
+    private final VirtualTime time = new VirtualTime();
+    private final FakeEnvironment environment =
+            new FakeEnvironment(time) {
+                @Override
+                public long wallMillis() {
+                    return super.wallMillis() + skewMillis;
+                }
+            };
+    private final ClusterClock cluster = new ClusterClock(environment);
+
+    private long reportedSkew(ReportedClock clock) {
+        clock.update();
+        return clock.addTo(new RingReport(1, TransferStatus.idle(Epoch.FIRST))).steadyMillis()
+                - time.wallMillis();
+    }
+
+    @Test
+    void aLargeStepIsFollowedAfterAnHour() {
+        ReportedClock clock = new ReportedClock(environment, cluster);
+        cluster.granted(time.wallMillis(), time.wallMillis());
+        time.pass(2 * HOUR_MILLIS);
+
+        skewMillis = STEP_MILLIS;
+        assertThat(reportedSkew(clock)).isZero();
+        time.pass(HOUR_MILLIS - 1);
+        assertThat(reportedSkew(clock)).isZero();
+        time.pass(1);
+        assertThat(reportedSkew(clock)).isEqualTo(STEP_MILLIS);
+    }
+
+    @Test
+    void aStepToClusterTimeIsFollowedAtOnce() {
+        skewMillis = STEP_MILLIS;
+        ReportedClock clock = new ReportedClock(environment, cluster);
+        cluster.granted(time.wallMillis(), time.wallMillis());
+
+        skewMillis = 0;
+
+        assertThat(reportedSkew(clock)).isZero();
+    }
+}

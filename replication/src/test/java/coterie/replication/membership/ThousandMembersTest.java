@@ -1,0 +1,178 @@
+package coterie.replication.membership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.consensus.LogState;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.testkit.FakeEnvironment;
+import coterie.replication.testkit.Frames;
+import coterie.replication.testkit.Network;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.Message;
+import coterie.ring.Epoch;
+import coterie.ring.IncomingReplica;
+import coterie.ring.Member;
+import coterie.ring.Membership;
+import coterie.ring.NodeId;
+import coterie.ring.PendingRingChange;
+import coterie.ring.Ring;
+import coterie.ring.RingChange;
+import coterie.storage.testkit.VirtualTime;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Objects;
+import java.util.SortedMap;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.TestReporter;
+
+/** What a change of the ring costs where there are a thousand members and 4,096 partitions. */
+class ThousandMembersTest {
+
+    private static final int MEMBERS = 1_000;
+    private static final int PARTITIONS = 4_096;
+    private static final int VOTERS = 5;
+    private static final int N = 3;
+    private static final long MILLIS = 1_000_000;
+    private static final long HOP_NANOS = MILLIS;
+    private static final long SYNC_NANOS = 5 * MILLIS;
+    private static final NodeId JOINER = new NodeId("joiner");
+
+    private final SplittableRandom random = new SplittableRandom(1);
+    private final VirtualTime time = new VirtualTime();
+    private final Network network = new Network(time, HOP_NANOS);
+    private final SortedMap<NodeId, Place> places = new TreeMap<>();
+    private long messages;
+    private long bytes;
+    private int arrived;
+
+    /** A member that does nothing but agree. */
+    private final class Place implements MetadataLogListener {
+        private final NodeId self;
+        private final MetadataLog metadataLog;
+
+        Place(NodeId self, ClusterMetadata initial) {
+            this.self = self;
+            LogState begun = PaxosLog.begin(BootstrapSnapshot.snapshot(initial, VOTERS), random);
+            FakeEnvironment environment = new FakeEnvironment(time, random, this::send);
+            this.metadataLog = new MetadataLog(self, begun, this::save, environment, this);
+        }
+
+        private void save(byte[] state, Runnable durable) {
+            time.later(SYNC_NANOS, durable);
+        }
+
+        private void send(NodeId to, Message message) {
+            messages++;
+            bytes += Frames.encode(message).length;
+            Place target = places.get(to);
+            if (target != null && message instanceof ConsensusMessage consensus) {
+                network.send(
+                        self, to, () -> target.metadataLog.received(self, consensus.message()));
+            }
+        }
+
+        @Override
+        public void agreed(ClusterMetadata state) {
+            if (state.membership().epoch().compareTo(Epoch.FIRST) > 0) {
+                arrived++;
+            }
+        }
+
+        @Override
+        public void happened(Enum<?> event) {}
+
+        @Override
+        public void notUnderstood(String why) {
+            throw new AssertionError(why);
+        }
+    }
+
+    private void runFor(long nanos) {
+        long until = time.nanos() + nanos;
+        while (arrived < MEMBERS && time.step(until)) {}
+    }
+
+    private static Ring ring() {
+        List<Member> members =
+                IntStream.rangeClosed(1, MEMBERS)
+                        .mapToObj(number ->
+                                Member.of(new NodeId(String.format(Locale.ROOT, "n%04d", number))))
+                        .toList();
+        return Ring.initial(members, PARTITIONS);
+    }
+
+    /** By the rings alone, since nothing else counts. */
+    @Test
+    void aJoinMovesLittleMoreThanItMust(TestReporter reporter) {
+        Ring before = ring();
+        List<Member> members = new ArrayList<>(before.members());
+        members.add(Member.of(JOINER));
+        Ring after = before.next(members);
+
+        List<IncomingReplica> replicas =
+                IncomingReplica.between(before, after).stream()
+                        .filter(arrival -> arrival.place() < N && arrival.formerPlace() >= N)
+                        .toList();
+        int least = N * PARTITIONS / (MEMBERS + 1);
+        reporter.publishEntry("replicas moved", replicas.size() + ", at the least " + least);
+        assertThat(replicas).hasSizeBetween(least, 2 * least);
+    }
+
+    @Test
+    @Tag("ci")
+    void aChangeIsAgreedOnAndSpreadWithAFewMessagesForEachMember(TestReporter reporter) {
+        ClusterMetadata initial = ClusterMetadata.initial(ring());
+        for (Member member : initial.membership().ring().members()) {
+            places.put(member.id(), new Place(member.id(), initial));
+        }
+        places.values().forEach(place -> place.metadataLog.start());
+        runFor(5_000 * MILLIS);
+        messages = 0;
+        bytes = 0;
+        long proposedAt = time.nanos();
+        long[] decidedAt = new long[1];
+        Place first = places.firstEntry().getValue();
+        first.metadataLog.propose(
+                new Command.Begin(new RingChange.Join(Member.of(JOINER)), null),
+                5_000 * MILLIS,
+                decision -> {
+                    assertThat(decision).isInstanceOf(ProposalResult.Agreed.class);
+                    decidedAt[0] = time.nanos();
+                });
+        runFor(10_000 * MILLIS);
+
+        ClusterMetadata known = Objects.requireNonNull(first.metadataLog.state());
+        PendingRingChange undertaking = Objects.requireNonNull(known.membership().undertaking());
+        assertThat(undertaking.step()).isEqualTo(PendingRingChange.Step.BEGIN);
+        assertThat(arrived).as("all have it on their disks").isEqualTo(MEMBERS);
+        int size = MetadataCodec.encode(known).length;
+        reporter.publishEntry(
+                Map.of(
+                        "bytes of the agreed state",
+                        String.format(
+                                Locale.ROOT,
+                                "%,d, and %,d before",
+                                size,
+                                MetadataCodec.encode(initial).length),
+                        "agreed on after",
+                        (decidedAt[0] - proposedAt) / MILLIS + " ms",
+                        "known to all after",
+                        (time.nanos() - proposedAt) / MILLIS + " ms",
+                        "messages",
+                        String.format(Locale.ROOT, "%,d of %,d bytes together", messages, bytes)));
+        assertThat(size).isLessThan(256 << 10);
+        assertThat(messages).isLessThan(20L * MEMBERS);
+        assertThat(time.nanos() - proposedAt).isLessThan(1_000 * MILLIS);
+        Membership all = known.membership();
+        assertThat(all.advanced().advanced().ring().members()).hasSize(MEMBERS + 1);
+    }
+}

@@ -1,0 +1,53 @@
+package coterie.replication.membership.metadata;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.BucketProperties;
+import coterie.ring.Epoch;
+import coterie.storage.binary.MalformedException;
+import java.util.List;
+import org.junit.jupiter.api.Test;
+
+class ClusterVersionTest {
+
+    private static final ClusterMetadata INITIAL = SeveralMembersTest.FIVE;
+
+    private static ClusterMetadata apply(ClusterMetadata state, Command command)
+            throws MalformedException {
+        ClusterMetadata next =
+                state.apply(MetadataCodec.decodeCommand(MetadataCodec.encode(command))).state();
+        assertThat(MetadataCodec.decodeState(MetadataCodec.encode(next))).isEqualTo(next);
+        return next;
+    }
+
+    @Test
+    void eachVersionBeginsWithItsFirstCommandAndKeepsItsReleasedFormat() throws MalformedException {
+        ClusterMetadata second = apply(INITIAL, new Command.SetStrongCopies(3));
+        ClusterMetadata third =
+                apply(second, new Command.SetLease(LeaseMetadata.DEFAULT.heldNanos(), Epoch.FIRST));
+        ClusterMetadata fourth =
+                apply(third, new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST));
+
+        List<ClusterMetadata> states = List.of(INITIAL, second, third, fourth);
+        assertThat(states).map(ClusterMetadata::version).containsExactly(ClusterVersion.values());
+        assertThat(states).map(MetadataCodec::formatOf).containsExactly(1, 3, 5, 6);
+    }
+
+    @Test
+    void theVersionNeverFalls() throws MalformedException {
+        ClusterMetadata latest = INITIAL.upgradedTo(ClusterVersion.LATEST);
+        for (Command command :
+                List.of(
+                        new Command.Upgrade(ClusterVersion.V0_3, Epoch.FIRST),
+                        new Command.SetLease(2_000_000_000L, Epoch.FIRST),
+                        new Command.SetBucket("b", BucketProperties.DEFAULT.withTtl(60_000)))) {
+            assertThat(apply(latest, command).version()).isEqualTo(ClusterVersion.LATEST);
+        }
+    }
+
+    @Test
+    void anUpgradeThatWasDecidedForOtherMembersDoesNothing() throws MalformedException {
+        assertThat(apply(INITIAL, new Command.Upgrade(ClusterVersion.V0_4, Epoch.FIRST.next())))
+                .isEqualTo(INITIAL);
+    }
+}

@@ -1,0 +1,90 @@
+package coterie.replication.strong;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.strong.lock.LockName;
+import coterie.replication.strong.lock.LockOutcome;
+import coterie.replication.strong.lock.LockPort;
+import coterie.replication.strong.lock.LockRequest;
+import coterie.replication.strong.lock.Locks;
+import coterie.replication.testkit.ScriptedCluster;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.random.RandomGenerator;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** A lock expires for a node that has never seen it, because its replicas know its age. */
+class LockExpiryTest {
+
+    private static final LockName NAME = new LockName("jobs/nightly:1");
+    private static final Duration TTL = Duration.ofSeconds(2);
+
+    private final ScriptedCluster troupe = StrongScriptedCluster.founded(4);
+    private final RandomGenerator random = new SplittableRandom(1);
+
+    /** Each request has its own {@link Locks}, whose clock stands still. */
+    private LockOutcome ask(String node, LockRequest request) {
+        LockPort port =
+                new LockPort() {
+                    @Override
+                    public long nanos() {
+                        return 0;
+                    }
+
+                    @Override
+                    public RandomGenerator random() {
+                        return random;
+                    }
+
+                    @Override
+                    public void after(long delayNanos, Runnable task) {
+                        throw new AssertionError("no request waits");
+                    }
+
+                    @Override
+                    public void strong(StrongRequest strong, Consumer<StrongOutcome> listener) {
+                        troupe.node(node).strongKeys().strong(strong, listener);
+                    }
+                };
+        List<LockOutcome> outcomes = new ArrayList<>();
+        new Locks(port)
+                .request(request, StrongScriptedCluster.TIMEOUT_NANOS, () -> true, outcomes::add);
+        return StrongScriptedCluster.first(troupe, outcomes);
+    }
+
+    private LockOutcome take(String node, String owner) {
+        return ask(node, new LockRequest.Take(NAME, owner, TTL, Duration.ZERO));
+    }
+
+    @ParameterizedTest
+    @ValueSource(strings = {"n1", "n2", "n3", "n4"})
+    void theFirstRequestAfterTheExpiryGetsTheLock(String node) {
+        assertThat(take("n1", "ann")).isEqualTo(new LockOutcome.Held(1, TTL));
+
+        troupe.pass(2_100);
+
+        assertThat(take(node, "bob")).isEqualTo(new LockOutcome.Held(2, TTL));
+    }
+
+    @Test
+    void aRenewalRestartsTheTimeOnEveryReplica() {
+        take("n1", "ann");
+        troupe.pass(1_500);
+        ask("n2", new LockRequest.Renew(NAME, 1));
+
+        troupe.pass(1_900);
+        assertThat(take("n3", "bob")).isEqualTo(new LockOutcome.Locked("ann"));
+        assertThat(ask("n4", new LockRequest.Show(NAME)))
+                .isEqualTo(new LockOutcome.Holder("ann", 1, TTL));
+
+        troupe.pass(200);
+        assertThat(ask("n4", new LockRequest.Show(NAME))).isEqualTo(LockOutcome.Free.FREE);
+    }
+}

@@ -1,0 +1,169 @@
+package coterie.replication.strong;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.StrongRequest.Change;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.strong.register.Condition;
+import coterie.replication.testkit.ScriptedCluster;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.CellScan;
+import coterie.storage.version.Content;
+import coterie.storage.version.Tombstone;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** Nodes with strong keys, and a client that changes and lists those of one bucket. */
+final class StrongScriptedCluster {
+
+    static final List<String> NODES = List.of("n1", "n2", "n3", "n4");
+    static final long TIMEOUT_NANOS = 5_000_000_000L;
+
+    private StrongScriptedCluster() {}
+
+    static Key key(String name) {
+        return Key.of("b", name.getBytes(UTF_8));
+    }
+
+    /** Has the cluster agree on each disk that the node has. */
+    static void register(ScriptedCluster troupe, String node) {
+        troupe.node(node)
+                .findDisk(
+                        disk -> troupe.agree(new Command.SetDisk(ScriptedCluster.id(node), disk)));
+    }
+
+    /** A cluster of so many nodes. */
+    static ScriptedCluster founded(int nodes) {
+        ScriptedCluster troupe = new ScriptedCluster(nodes, 4);
+        NODES.subList(0, nodes).forEach(node -> register(troupe, node));
+        troupe.pass(20);
+        return troupe;
+    }
+
+    /** What the client heard, once it has heard it. */
+    static <T> T first(ScriptedCluster troupe, List<T> outcomes) {
+        for (int tries = 0; outcomes.isEmpty() && tries < 600; tries++) {
+            troupe.pass(10);
+        }
+        assertThat(outcomes).hasSize(1);
+        return outcomes.getFirst();
+    }
+
+    /**
+     * Has a node write a key.
+     *
+     * @param value null to delete it
+     */
+    static void change(ScriptedCluster troupe, String node, String key, @Nullable String value) {
+        assertThat(ask(troupe, node, key, write(value, null)))
+                .isInstanceOf(StrongOutcome.Changed.class);
+    }
+
+    /** A write without a condition; a delete where there is no value. */
+    static Change write(@Nullable String value, @Nullable String requestId) {
+        Value content =
+                value == null
+                        ? Tombstone.TOMBSTONE
+                        : new Content("text/plain", value.getBytes(UTF_8));
+        return new Change(Condition.Always.ALWAYS, content, requestId);
+    }
+
+    /** Sends a request, whose outcome will be in the list. */
+    static List<StrongOutcome> send(
+            ScriptedCluster troupe, String node, String key, StrongRequest.Action action) {
+        List<StrongOutcome> outcomes = new ArrayList<>();
+        troupe.node(node)
+                .strongKeys()
+                .strong(new StrongRequest(key(key), action, null, TIMEOUT_NANOS), outcomes::add);
+        return outcomes;
+    }
+
+    static StrongOutcome ask(
+            ScriptedCluster troupe, String node, String key, StrongRequest.Action action) {
+        return first(troupe, send(troupe, node, key, action));
+    }
+
+    /** The key's value, or the name of the outcome. */
+    static String read(ScriptedCluster troupe, String node, String key) {
+        StrongOutcome outcome = ask(troupe, node, key, StrongRequest.Read.READ);
+        return outcome instanceof StrongOutcome.Found found
+                ? new String(found.content().bytes(), UTF_8)
+                : outcome.getClass().getSimpleName();
+    }
+
+    /** The key's primaries, its usual proposer first. */
+    static List<String> primaries(ScriptedCluster troupe, String key) {
+        return ScriptedCluster.primaries(troupe.membership().ring(), key(key), 3).stream()
+                .map(NodeId::value)
+                .toList();
+    }
+
+    /** Starts a node that takes part in strong keys. */
+    static void start(ScriptedCluster troupe, String node) {
+        troupe.start(node);
+        register(troupe, node);
+        troupe.pass(100);
+    }
+
+    /** The cells under keys that the node's storage holds. */
+    static List<CellScan.Entry> cells(ScriptedCluster troupe, String node) {
+        List<CellScan.Entry> all = new ArrayList<>();
+        for (PartitionId partition : troupe.membership().ring().partitioner().all()) {
+            troupe.engine(node)
+                    .scan(
+                            new CellScan(partition, null, 10_000, 1L << 30),
+                            page -> all.addAll(Objects.requireNonNull(page).entries()));
+            troupe.pass(10);
+        }
+        return all;
+    }
+
+    /** Has each of the nodes make a round of anti-entropy. */
+    static void sweep(ScriptedCluster troupe, List<String> nodes) {
+        for (String node : nodes) {
+            troupe.node(node).repair().startRound(_ -> {});
+            troupe.pass(2_000);
+        }
+    }
+
+    /** One page of the keys with a prefix. */
+    static ListOutcome page(
+            ScriptedCluster troupe,
+            String node,
+            String prefix,
+            int limit,
+            byte @Nullable [] after) {
+        List<ListOutcome> outcomes = new ArrayList<>();
+        troupe.node(node)
+                .strongKeys()
+                .listStrong(
+                        new ListRequest("b", prefix.getBytes(UTF_8), after, limit, TIMEOUT_NANOS),
+                        outcomes::add);
+        return first(troupe, outcomes);
+    }
+
+    /** All keys, page by page. */
+    static List<String> listed(ScriptedCluster troupe, String node, String prefix, int limit) {
+        List<String> keys = new ArrayList<>();
+        byte[] after = null;
+        do {
+            ListOutcome outcome = page(troupe, node, prefix, limit, after);
+            assertThat(outcome).isInstanceOf(ListOutcome.Listed.class);
+            ListOutcome.Listed page = (ListOutcome.Listed) outcome;
+            page.keys().forEach(key -> keys.add(new String(key, UTF_8)));
+            assertThat(page.keys()).hasSizeBetween(after == null ? 0 : 1, limit);
+            after = page.next();
+        } while (after != null);
+        return keys;
+    }
+}

@@ -1,0 +1,31 @@
+package coterie.replication.testkit;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class SeedsTest {
+
+    @Test
+    void aRangeIncludesBothEnds() {
+        assertThat(Seeds.parse("3..5")).containsExactly(3L, 4L, 5L);
+        assertThat(Seeds.parse("7")).containsExactly(7L);
+    }
+
+    /** A typing error must not yield a passing run of no seeds. */
+    @ParameterizedTest
+    @ValueSource(strings = {"5..3", "1-100", "..4", "many"})
+    void anythingElseIsRejectedByName(String text) {
+        assertThatIllegalArgumentException()
+                .isThrownBy(() -> Seeds.parse(text))
+                .withMessageContaining(text);
+    }
+
+    @Test
+    void theFollowingSeedsNeitherRepeatNorSkipOne() {
+        assertThat(new Seeds(1, 2).followingUpTo(4)).containsExactly(3L, 4L);
+    }
+}

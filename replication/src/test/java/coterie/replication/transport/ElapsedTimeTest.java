@@ -1,0 +1,49 @@
+package coterie.replication.transport;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
+
+class ElapsedTimeTest {
+
+    private static final long NANOS_PER_SECOND = 1_000_000_000L;
+
+    /** The kernel's own account of the time since the boot, which has that of all sleep in it. */
+    private static long uptimeNanos() throws IOException {
+        String uptime = Files.readString(Path.of("/proc/uptime"));
+        double seconds = Double.parseDouble(uptime.substring(0, uptime.indexOf(' ')));
+        return (long) (seconds * NANOS_PER_SECOND);
+    }
+
+    @Test
+    @EnabledOnOs(OS.LINUX)
+    void isTheTimeSinceTheBootWithAllSleepInIt() throws IOException {
+        long before = uptimeNanos();
+        long elapsed = ElapsedTime.nanos();
+        long after = uptimeNanos();
+
+        assertThat(elapsed).isBetween(before - NANOS_PER_SECOND, after + NANOS_PER_SECOND);
+    }
+
+    @Test
+    void neverGoesBack() {
+        long last = ElapsedTime.nanos();
+        for (int i = 0; i < 10_000; i++) {
+            long now = ElapsedTime.nanos();
+            assertThat(now).isGreaterThanOrEqualTo(last);
+            last = now;
+        }
+    }
+
+    @Test
+    void eachSystemHasAClockOfItsOwnForIt() {
+        assertThat(ElapsedTime.clockOf("Linux")).isEqualTo(7);
+        assertThat(ElapsedTime.clockOf("Mac OS X")).isEqualTo(4);
+        assertThat(ElapsedTime.clockOf("Windows 11")).isNegative();
+    }
+}

@@ -1,0 +1,103 @@
+package coterie.replication.transport.message;
+
+import coterie.consensus.Bytes;
+import coterie.consensus.Snapshot;
+import coterie.consensus.Voters;
+import coterie.replication.api.BucketProperties;
+import coterie.replication.membership.JoinCodec;
+import coterie.replication.membership.JoinRequest;
+import coterie.replication.membership.JoinResponse;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.membership.metadata.Command;
+import coterie.replication.membership.metadata.Credential;
+import coterie.replication.membership.metadata.Grant;
+import coterie.replication.membership.metadata.HostPort;
+import coterie.replication.membership.metadata.MemberAddress;
+import coterie.replication.membership.metadata.MetadataCodec;
+import coterie.replication.membership.paxos.DurableStateCodec;
+import coterie.replication.membership.paxos.PaxosLog;
+import coterie.replication.strong.rollback.RunHistory;
+import coterie.ring.ClusterId;
+import coterie.ring.Member;
+import coterie.ring.NodeId;
+import coterie.ring.Ring;
+import coterie.ring.RingChange;
+import coterie.ring.property.Fuzz;
+import coterie.ring.property.Gen;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import java.util.HexFormat;
+import java.util.List;
+import java.util.SplittableRandom;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** What a peer may send, and what a node keeps of it in files. */
+@Tag("fuzzing")
+class PeerBytesFuzzTest {
+
+    private static final NodeId N1 = new NodeId("n1");
+    private static final Member N2 = Member.of(new NodeId("n2"));
+    private static final MemberAddress ADDRESS =
+            new MemberAddress(new HostPort("::1", 1), new HostPort("h", 2));
+    private static final ClusterId ID = new ClusterId("00000000000000aa");
+    private static final List<Command> COMMANDS =
+            List.of(
+                    new Command.Identify(ID),
+                    new Command.SetDisk(N1, 7),
+                    new Command.SetBucket("b", BucketProperties.DEFAULT),
+                    new Command.SetBucket(
+                            "t", BucketProperties.DEFAULT.withTtl(60_000).withFeed(3_600_000, 7)),
+                    new Command.Begin(new RingChange.Join(N2), ADDRESS),
+                    new Command.SetMember(N1, 2, "z"),
+                    new Command.AddCredential(
+                            new Credential("a", "h", List.of(Grant.parse("admin")))));
+
+    private static void fuzz(byte[] sound, Fuzz.Parser<byte[]> parser) {
+        Fuzz.bytes(_ -> sound, parser, MalformedException.class);
+    }
+
+    @Test
+    void messagesAreReadOrRejected() {
+        Gen<byte[]> sound =
+                MessageExamples.ALL.map(message -> {
+                    Output out = new Output();
+                    MessageCodec.encode(message, out);
+                    return out.toBytes();
+                });
+        Fuzz.bytes(
+                sound,
+                bytes -> MessageCodec.decode(bytes, 0, bytes.length),
+                MalformedException.class);
+    }
+
+    @Test
+    void whatIsAgreedOnIsReadOrRejected() {
+        ClusterMetadata state = ClusterMetadata.initial(Ring.initial(List.of(Member.of(N1)), 2));
+        for (Command command : COMMANDS) {
+            state = state.apply(command).state();
+        }
+        Snapshot log = Snapshot.initial(Voters.initial(List.of(N1)), Bytes.copyOf(new byte[3]));
+
+        Fuzz.bytes(
+                Gen.oneOf(COMMANDS).map(MetadataCodec::encode),
+                MetadataCodec::decodeCommand,
+                MalformedException.class);
+        fuzz(MetadataCodec.encode(state), MetadataCodec::decodeState);
+        fuzz(
+                DurableStateCodec.encode(PaxosLog.begin(log, new SplittableRandom(1))),
+                DurableStateCodec::decode);
+        fuzz(JoinCodec.encode(new JoinResponse.Joined(ID, log)), JoinCodec::decodeAnswer);
+        fuzz(
+                JoinCodec.encode(new JoinRequest(N2, ADDRESS, N1, ID, JoinCodec.formats())),
+                JoinCodec::decodeRequest);
+        fuzz(
+                HexFormat.of()
+                        .parseHex(
+                                "02"
+                                        + "01000000000000000102"
+                                        + "01026e31"
+                                        + "01000000000000000304"),
+                RunHistory::decode);
+    }
+}

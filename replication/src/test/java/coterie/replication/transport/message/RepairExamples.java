@@ -1,0 +1,152 @@
+package coterie.replication.transport.message;
+
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.ring.property.Gen;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.Purge;
+import coterie.storage.SharedRecord;
+import coterie.storage.map.TotalVersion;
+import coterie.storage.merkle.LeafRun;
+import coterie.storage.merkle.TreeShape;
+import coterie.storage.merkle.VersionDigest;
+import coterie.storage.version.CausalContext;
+import java.util.BitSet;
+import java.util.List;
+import java.util.random.RandomGenerator.SplittableGenerator;
+import org.jspecify.annotations.Nullable;
+
+/** Messages between replicas that repair themselves, made of randomness. */
+final class RepairExamples {
+
+    private static final Gen<VersionDigest> DIGESTS =
+            random -> new VersionDigest(random.nextLong(), random.nextLong());
+
+    private static final Gen<Key> KEYS =
+            Gen.texts("aZ09._-", 1, Key.MAX_BUCKET_LENGTH)
+                    .flatMap(bucket -> Gen.bytes(1, 40).map(bytes -> Key.of(bucket, bytes)));
+
+    private static final Gen<ExpectedVersion> VERSIONS =
+            KEYS.flatMap(key -> DIGESTS.map(digest -> new ExpectedVersion(key, digest)));
+
+    private static final Gen<RepairReply.Copy> COPIES =
+            random ->
+                    new RepairReply.Copy(
+                            KEYS.from(random),
+                            new SharedRecord(
+                                    MessageExamples.siblings(random), random.nextInt(1, 10)));
+
+    private static final Gen<CausalContext> CONTEXTS =
+            random ->
+                    random.nextBoolean()
+                            ? CausalContext.EMPTY
+                            : MessageExamples.siblings(random).context();
+
+    private static final Gen<Purge> COLLECTS =
+            random -> new Purge(VERSIONS.from(random), CONTEXTS.from(random));
+
+    private RepairExamples() {}
+
+    static RepairRequest<?> request(long id, Epoch epoch, SplittableGenerator random) {
+        PartitionId partition = PartitionId.of(random.nextInt(4_096));
+        int copies = random.nextInt(1, 10);
+        int splits = random.nextBoolean() ? 0 : random.nextInt(TreeShape.MAX_SPLITS + 1);
+        int leaves = TreeShape.MAX_BASE_LEAVES << (2 * splits);
+        int first = random.nextInt(leaves);
+        int last = random.nextInt(first, leaves);
+        return switch (random.nextInt(8)) {
+            case 0 ->
+                    new RepairRequest.TreeNode(
+                            id,
+                            epoch,
+                            partition,
+                            copies,
+                            splits == 0 ? random.nextInt(4) : 3 + splits,
+                            first);
+            case 1 ->
+                    new RepairRequest.LeafVersions(
+                            id,
+                            epoch,
+                            partition,
+                            copies,
+                            new LeafRun(splits, first, last),
+                            optionalKey(random),
+                            random.nextInt(1, RepairRequest.MAX_VERSIONS + 1));
+            case 2 ->
+                    new RepairRequest.RehashLeaves(
+                            id, epoch, partition, new LeafRun(splits, first, last));
+            case 3 ->
+                    new RepairRequest.VerifiedWithAll(
+                            id, epoch, partition, random.nextInt(Integer.MAX_VALUE));
+            case 4 ->
+                    new RepairRequest.FetchRecords(
+                            id,
+                            epoch,
+                            partition,
+                            copies,
+                            random.nextInt(copies, 10),
+                            optionalKey(random));
+            case 7 ->
+                    new RepairRequest.FoldTotals(
+                            id,
+                            epoch,
+                            partition,
+                            Gen.oneOf(List.of(RepairRequest.Phase.values())).from(random),
+                            VERSIONS.from(random).key());
+            case 5 ->
+                    new RepairRequest.FindMissing(
+                            id, epoch, partition, Gen.lists(VERSIONS, 0, 9).from(random));
+            default ->
+                    new RepairRequest.CollectTombstones(
+                            id,
+                            epoch,
+                            partition,
+                            Gen.oneOf(List.of(RepairRequest.Phase.values())).from(random),
+                            optionalKey(random),
+                            Gen.lists(COLLECTS, 0, 9).from(random));
+        };
+    }
+
+    static RepairReply reply(long id, Epoch epoch, SplittableGenerator random) {
+        return switch (random.nextInt(8)) {
+            case 7 ->
+                    new RepairReply.Totals(
+                            id,
+                            epoch,
+                            CONTEXTS.from(random).vector().stream()
+                                    .map(dot -> new TotalVersion(dot, random.nextInt(300)))
+                                    .toList());
+            case 0 -> {
+                int children = random.nextBoolean() ? TreeShape.FAN_OUT : 0;
+                yield new RepairReply.TreeDigests(
+                        id,
+                        epoch,
+                        random.nextBoolean(),
+                        DIGESTS.from(random),
+                        Gen.lists(DIGESTS, children, children).from(random));
+            }
+            case 1 ->
+                    new RepairReply.Versions(
+                            id, epoch, Gen.lists(VERSIONS, 0, 9).from(random), optionalKey(random));
+            case 2 -> new RepairReply.Rehashed(id, epoch);
+            case 3 -> new RepairReply.Verified(id, epoch, random.nextBoolean());
+            case 4 ->
+                    new RepairReply.Records(
+                            id, epoch, Gen.lists(COPIES, 0, 5).from(random), optionalKey(random));
+            case 5 ->
+                    new RepairReply.Missing(
+                            id, epoch, BitSet.valueOf(Gen.bytes(0, 64).from(random)));
+            default ->
+                    new RepairReply.Collected(
+                            id,
+                            epoch,
+                            BitSet.valueOf(Gen.bytes(0, 32).from(random)),
+                            Gen.lists(CONTEXTS, 0, 9).from(random));
+        };
+    }
+
+    private static @Nullable Key optionalKey(SplittableGenerator random) {
+        return random.nextBoolean() ? KEYS.from(random) : null;
+    }
+}

@@ -1,0 +1,117 @@
+package coterie.simulator.cluster;
+
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.Hint;
+import coterie.storage.RecordLookup;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Corrupts records and hints on simulated disks.
+ *
+ * <p>A record is corrupted only if another disk has all its content, and a hint only if some
+ * primary does. No protocol can restore the last copy, so losing it would prove nothing. A record
+ * is not corrupted again before a replica has had time to repair it.
+ */
+final class CorruptionInjector {
+
+    private static final long REPRIEVE_NANOS = 8_000 * Scenario.MILLIS;
+
+    private final SimulatedCluster cluster;
+    private final SplittableRandom random;
+    private final Map<Victim, Long> sparedUntil = new TreeMap<>();
+
+    CorruptionInjector(SimulatedCluster cluster, SplittableRandom random) {
+        this.cluster = cluster;
+        this.random = random;
+    }
+
+    /**
+     * A record or hint that may be corrupted.
+     *
+     * @param target the hint's target, or the node itself for its own record
+     */
+    private record Victim(NodeId node, NodeId target, Key key) implements Comparable<Victim> {
+
+        private static final Comparator<Victim> ORDER =
+                Comparator.comparing(Victim::node)
+                        .thenComparing(Victim::target)
+                        .thenComparing(Victim::key);
+
+        @Override
+        public int compareTo(Victim other) {
+            return ORDER.compare(this, other);
+        }
+
+        boolean isHint() {
+            return !node.equals(target);
+        }
+    }
+
+    /** Damages one record or hint, if there is one that may be. Returns whether there was. */
+    boolean strike() {
+        List<Victim> records = new ArrayList<>();
+        List<Victim> hints = new ArrayList<>();
+        for (Key key : cluster.scenario().keys()) {
+            for (Machine machine : cluster.machines()) {
+                for (NodeId target : cluster.nodes()) {
+                    Victim victim = new Victim(machine.id(), target, key);
+                    if (isSpared(victim)) {
+                        continue;
+                    }
+                    if (victim.isHint() && mayRot(machine.disks().hint(target, key), key)) {
+                        hints.add(victim);
+                    } else if (!victim.isHint() && mayRot(machine, key)) {
+                        records.add(victim);
+                    }
+                }
+            }
+        }
+        boolean pickHint = !hints.isEmpty() && random.nextInt(3) == 0;
+        List<Victim> victims = pickHint ? hints : records;
+        if (victims.isEmpty()) {
+            return false;
+        }
+        Victim victim = victims.get(random.nextInt(victims.size()));
+        sparedUntil.put(victim, cluster.schedule().now() + REPRIEVE_NANOS);
+        if (pickHint) {
+            cluster.machine(victim.node()).damageHint(victim.target(), victim.key());
+        } else {
+            cluster.machine(victim.node()).damage(victim.key());
+        }
+        return true;
+    }
+
+    private boolean isSpared(Victim victim) {
+        return sparedUntil.getOrDefault(victim, 0L) > cluster.schedule().now();
+    }
+
+    private boolean mayRot(@Nullable Hint hint, Key key) {
+        return hint != null && cluster.keptHints().isBrought(key, hint.record());
+    }
+
+    private boolean mayRot(Machine machine, Key key) {
+        return machine.durably(key) instanceof RecordLookup.Found found
+                && hasCopyElsewhere(machine, key, found);
+    }
+
+    private boolean hasCopyElsewhere(Machine machine, Key key, RecordLookup.Found found) {
+        return cluster.machines().stream()
+                .filter(other -> other != machine)
+                .filter(other ->
+                        !cluster.scenario().turnover().agreed()
+                                || cluster.isToHold(other, key, found.record().copies()))
+                .map(other -> other.durably(key))
+                .anyMatch(held ->
+                        held.verified()
+                                && held.siblings()
+                                        .context()
+                                        .covers(found.record().siblings().context()));
+    }
+}

@@ -1,0 +1,201 @@
+package coterie.simulator.cluster;
+
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.Partitioner;
+import coterie.storage.Hint;
+import coterie.storage.PendingRepair;
+import coterie.storage.RecordLookup;
+import coterie.storage.ShardMap;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.binary.Output;
+import coterie.storage.codec.HintCodec;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.codec.PendingRepairCodec;
+import coterie.storage.codec.RecordCodec;
+import coterie.storage.table.ShardTable;
+import coterie.storage.testkit.SimulatedDisk;
+import coterie.storage.version.Dot;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.NavigableMap;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The disks of a {@link Machine}, one for each shard. Their contents are accessible whether or not
+ * a process is running.
+ */
+final class Disks {
+
+    private final Partitioner partitioner;
+    private final List<SimulatedDisk> disks = new ArrayList<>();
+
+    Disks(Partitioner partitioner, int shards) {
+        this.partitioner = partitioner;
+        for (int shard = 0; shard < shards; shard++) {
+            disks.add(new SimulatedDisk());
+        }
+    }
+
+    SimulatedDisk disk(int shard) {
+        return disks.get(shard);
+    }
+
+    int shards() {
+        return disks.size();
+    }
+
+    /** Where the key stands. */
+    int shardOf(Key key) {
+        return new ShardMap(disks.size()).shardOf(partitioner.of(key));
+    }
+
+    /** Puts an empty disk in the place of one. */
+    void wipe(int shard) {
+        disks.set(shard, new SimulatedDisk());
+    }
+
+    /** What all of them hold now. */
+    List<SimulatedDisk> copies() {
+        return disks.stream().map(SimulatedDisk::copy).toList();
+    }
+
+    /** Puts such copies in their place. */
+    void putBack(List<SimulatedDisk> copies) {
+        for (int shard = 0; shard < copies.size(); shard++) {
+            disks.set(shard, copies.get(shard));
+        }
+    }
+
+    /** What the machine holds of the key as a replica. */
+    RecordLookup own(Key key) {
+        byte[] record =
+                diskOf(key)
+                        .found(ShardTable.RECORDS)
+                        .get(KeyCodec.recordKey(partitioner.of(key), key));
+        if (record == null) {
+            return RecordLookup.Missing.MISSING;
+        }
+        try {
+            return new RecordLookup.Found(RecordCodec.decode(ByteBuffer.wrap(record)));
+        } catch (MalformedException _) {
+            return RecordLookup.Damaged.DAMAGED;
+        }
+    }
+
+    /** Whether something is kept of the key for another node that cannot be read. */
+    boolean isRottenHint(NodeId target, Key key) {
+        return hintRow(target, key) != null && hint(target, key) == null;
+    }
+
+    private byte @Nullable [] hintRow(NodeId target, Key key) {
+        NavigableMap<byte[], byte[]> hints = diskOf(key).found(ShardTable.HINTS);
+        if (hints.isEmpty()) {
+            return null;
+        }
+        Output out = new Output();
+        KeyCodec.encodeHintKey(out, target, key);
+        return hints.get(out.toBytes());
+    }
+
+    /** What the machine keeps of the key for another node, or null if it keeps nothing readable. */
+    @Nullable Hint hint(NodeId target, Key key) {
+        byte[] hint = hintRow(target, key);
+        try {
+            return hint == null ? null : HintCodec.decode(ByteBuffer.wrap(hint));
+        } catch (MalformedException _) {
+            return null;
+        }
+    }
+
+    /** Whether the disk of its partition has it noted that it is owed. */
+    boolean owes(PendingRepair owed) {
+        Output out = new Output();
+        PendingRepairCodec.encode(out, owed);
+        int shard = new ShardMap(disks.size()).shardOf(owed.partition());
+        return disks.get(shard).found(ShardTable.OWED).containsKey(out.toBytes());
+    }
+
+    /** Whether any of them was empty when it was taken into use, and all is not compared since. */
+    boolean haveForgotten() {
+        return disks.stream()
+                .anyMatch(disk ->
+                        disk.isStartedEmpty()
+                                || disk.found(ShardTable.OWED).keySet().stream()
+                                        .anyMatch(Disks::isOfEmptyStart));
+    }
+
+    private static boolean isOfEmptyStart(byte[] owed) {
+        return decoded(owed).reason() == PendingRepair.Reason.EMPTY_START;
+    }
+
+    private static PendingRepair decoded(byte[] owed) {
+        try {
+            return PendingRepairCodec.decode(ByteBuffer.wrap(owed));
+        } catch (MalformedException malformed) {
+            throw new IllegalStateException(malformed);
+        }
+    }
+
+    /** All that is noted as owed. */
+    List<PendingRepair> owed() {
+        return disks.stream()
+                .flatMap(disk -> disk.found(ShardTable.OWED).keySet().stream())
+                .map(Disks::decoded)
+                .toList();
+    }
+
+    /** How many hints all disks keep, for anybody. */
+    int hints() {
+        return disks.stream().mapToInt(disk -> disk.found(ShardTable.HINT_ORDER).size()).sum();
+    }
+
+    /**
+     * Whether a replica's record has the write and knows of so many copies, or has had them, as far
+     * as the disk can tell.
+     */
+    boolean owns(Key key, Dot dot, int copies) {
+        RecordLookup held = own(key);
+        return !held.verified()
+                || (held instanceof RecordLookup.Found found
+                        && found.record().copies() >= copies
+                        && held.siblings().context().covers(dot));
+    }
+
+    /** Whether a hint for the node has the write and knows of so many copies. */
+    boolean keeps(NodeId target, Key key, Dot dot, int copies) {
+        Hint hint = hint(target, key);
+        return hint != null
+                && hint.record().copies() >= copies
+                && hint.record().siblings().context().covers(dot);
+    }
+
+    /** Damages the record of the key. Returns whether there was one. */
+    boolean damage(Key key) {
+        return diskOf(key).corrupt(partitioner.of(key), key);
+    }
+
+    /** Damages what is kept of the key for a node. Returns whether there was anything. */
+    boolean damageHint(NodeId target, Key key) {
+        return diskOf(key).corruptHint(target, key);
+    }
+
+    /**
+     * Loses the record of the key, and the saved Merkle trees that count it. Returns whether there
+     * was one.
+     */
+    boolean lose(Key key) {
+        diskOf(key).loseTrees();
+        return diskOf(key).lose(partitioner.of(key), key);
+    }
+
+    private SimulatedDisk diskOf(Key key) {
+        return disks.get(shardOf(key));
+    }
+
+    /** Ends all that troubles them. */
+    void mend() {
+        disks.forEach(SimulatedDisk::mend);
+    }
+}

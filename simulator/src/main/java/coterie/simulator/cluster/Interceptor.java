@@ -1,0 +1,37 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.transport.message.Message;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.CommitStep;
+import coterie.storage.StorageEngine;
+import coterie.storage.TableScan;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** Lets a test use keys of its own, and alter what nodes send and what their engines do. */
+interface Interceptor {
+    /** Changes nothing. */
+    Interceptor NONE = new Interceptor() {};
+
+    /** Whether the test checks this key itself, instead of a {@link KeyHistory}. */
+    default boolean owns(Key key) {
+        return false;
+    }
+
+    /** What is sent instead, or null to lose the message. */
+    default @Nullable Message outgoing(NodeId from, NodeId to, Message message) {
+        return message;
+    }
+
+    /** What is applied instead, to a key that the test owns. */
+    default CommitStep step(NodeId node, CommitStep step) {
+        return step;
+    }
+
+    /** Runs a scan. */
+    default <P> void scan(
+            NodeId node, StorageEngine engine, TableScan<P> scan, Consumer<@Nullable P> listener) {
+        engine.scan(scan, listener);
+    }
+}

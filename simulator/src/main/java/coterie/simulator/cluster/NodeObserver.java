@@ -1,0 +1,33 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.shard.Event;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.Change;
+import coterie.storage.RecordLookup;
+import coterie.storage.UpdateOutcome;
+
+/** Observes the messages, storage operations and events of the nodes in a run, as they happen. */
+interface NodeObserver {
+
+    /** Tells nobody. */
+    NodeObserver SILENT = new NodeObserver() {};
+
+    /** A node sends a message to another one, or to itself. */
+    default void sent(NodeId from, NodeId to, Packet packet) {}
+
+    /** A message will not arrive. */
+    default void lost(NodeId from, NodeId to, Packet packet) {}
+
+    /** A node's engine reads what it holds. */
+    default void read(NodeId node, Key key, RecordLookup held) {}
+
+    /** A node's engine has decided what becomes of a record, and begins to sync it. */
+    default void merged(NodeId node, Key key, Change change) {}
+
+    /** An update of a node's engine has ended. */
+    default void completed(NodeId node, Key key, UpdateOutcome outcome) {}
+
+    /** A node counts an event. */
+    default void happened(NodeId node, Event event) {}
+}

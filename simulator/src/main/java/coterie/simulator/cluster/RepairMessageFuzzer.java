@@ -1,0 +1,131 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.LeaseGrant;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.replication.transport.message.RingReport;
+import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.WitnessReply;
+import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
+import coterie.ring.Epoch;
+import coterie.ring.Key;
+import coterie.ring.PartitionId;
+import coterie.storage.ExpectedVersion;
+import coterie.storage.StoredRecord;
+import coterie.storage.merkle.VersionDigest;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * Replaces a node's anti-entropy messages with invalid ones: requests for things that do not exist,
+ * and impossible replies. The receiver can recognise all of them as invalid. Replicas cannot detect
+ * a peer that lies plausibly, so that is not simulated.
+ */
+final class RepairMessageFuzzer {
+
+    private static final PartitionId NO_SUCH_PARTITION = new PartitionId(4_000);
+    private static final Epoch ANOTHER_EPOCH = new Epoch(99);
+
+    private static final int BITS_OF_A_LEVEL = 4;
+    private static final ExpectedVersion ANYTHING =
+            new ExpectedVersion(Key.of("b0", new byte[] {1}), VersionDigest.NONE);
+
+    private final SplittableRandom random;
+
+    RepairMessageFuzzer(SplittableRandom random) {
+        this.random = random;
+    }
+
+    /** What is said in place of the message. */
+    Message insteadOf(Message message) {
+        return switch (message) {
+            case RepairRequest.TreeNode node -> ask(node);
+            case RepairRequest.LeafVersions leaves -> ask(leaves);
+            case RepairRequest.RehashLeaves leaves ->
+                    new RepairRequest.RehashLeaves(
+                            leaves.id(), leaves.epoch(), NO_SUCH_PARTITION, leaves.leaves());
+            case RepairReply.TreeDigests digests -> answer(digests);
+            case RepairReply.Versions versions -> answer(versions);
+            case RepairReply.Records page -> answer(page);
+            case RepairReply.Collected collected ->
+                    new RepairReply.Rehashed(collected.id(), collected.epoch());
+            case PeerRequest<?> _,
+                    PeerReply _,
+                    Gossip _,
+                    ConsensusMessage _,
+                    RingReport _,
+                    LeaseGrant _,
+                    PositionReport _,
+                    WitnessRequest _,
+                    WitnessReply _ ->
+                    message;
+        };
+    }
+
+    private RepairRequest<?> ask(RepairRequest.TreeNode node) {
+        int kind = random.nextInt(4);
+        int nodesOfLevel = 1 << (BITS_OF_A_LEVEL * node.level());
+        return new RepairRequest.TreeNode(
+                node.id(),
+                kind == 0 ? ANOTHER_EPOCH : node.epoch(),
+                kind == 1 ? NO_SUCH_PARTITION : node.partition(),
+                kind == 2 ? node.minCopies() % StoredRecord.MAX_COPIES + 1 : node.minCopies(),
+                node.level(),
+                kind == 3 ? nodesOfLevel : node.index());
+    }
+
+    private RepairRequest<?> ask(RepairRequest.LeafVersions leaves) {
+        boolean elsewhen = random.nextBoolean();
+        return new RepairRequest.LeafVersions(
+                leaves.id(),
+                elsewhen ? ANOTHER_EPOCH : leaves.epoch(),
+                elsewhen ? leaves.partition() : NO_SUCH_PARTITION,
+                leaves.minCopies(),
+                leaves.leaves(),
+                leaves.after(),
+                leaves.max());
+    }
+
+    private RepairReply answer(RepairReply.TreeDigests digests) {
+        return switch (random.nextInt(3)) {
+            case 0 ->
+                    new RepairReply.TreeDigests(
+                            digests.id(), digests.epoch(), true, digests.own(), List.of());
+            case 1 ->
+                    new RepairReply.TreeDigests(
+                            digests.id(),
+                            digests.epoch(),
+                            true,
+                            digests.own().plus(new VersionDigest(1, 1)),
+                            digests.children());
+            default -> new RepairReply.Rehashed(digests.id(), digests.epoch());
+        };
+    }
+
+    /** Records that come twice are out of order. */
+    private static RepairReply answer(RepairReply.Records page) {
+        List<RepairReply.Copy> twice = new ArrayList<>(page.records());
+        twice.addAll(page.records());
+        return new RepairReply.Records(page.id(), page.epoch(), twice, page.resumeAfter());
+    }
+
+    private RepairReply answer(RepairReply.Versions versions) {
+        List<ExpectedVersion> senseless = new ArrayList<>(versions.versions());
+        switch (random.nextInt(3)) {
+            case 0 -> senseless.addAll(versions.versions());
+            // Twice, so that it is out of order even where it is in its place.
+            case 1 -> senseless.addAll(List.of(ANYTHING, ANYTHING));
+            default -> {
+                return new RepairReply.Rehashed(versions.id(), versions.epoch());
+            }
+        }
+        return new RepairReply.Versions(
+                versions.id(), versions.epoch(), senseless, versions.resumeAfter());
+    }
+}

@@ -1,0 +1,116 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.api.BucketProperties;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.ReplicaCount;
+import coterie.ring.Topology;
+import coterie.storage.StoredRecord;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The N and the R or W of one request, both as requested and as resolved.
+ *
+ * @param n as requested, or null for the bucket's default
+ * @param count as requested, or null for the bucket's default
+ * @param kind which nodes' responses count, as requested, or null for the bucket's default
+ * @param settledN the resolved N
+ * @param required the resolved R or W
+ */
+record RequestedQuorum(
+        @Nullable Integer n,
+        @Nullable ReplicaCount count,
+        Quorum.@Nullable Kind kind,
+        int settledN,
+        int required) {
+
+    /**
+     * How many primaries at least an answer rests on: none that one could count on where fallbacks
+     * may have answered.
+     */
+    int promised() {
+        return isSloppy() ? 0 : required;
+    }
+
+    /** What R or W comes to where there are no more replicas than these, since members went. */
+    int requiredOf(int replicas) {
+        ReplicaCount asked = count != null ? count : ReplicaCount.Word.QUORUM;
+        return replicas >= settledN ? required : Math.min(asked.of(replicas), replicas);
+    }
+
+    /**
+     * Whether what a read has shown must never be lost. A hint that counted towards no quorum may
+     * expire though somebody has seen it; and what a node took that is a member no more and could
+     * not know it, or whose joining is undone, goes with it.
+     */
+    boolean lasts(QuorumReceipt evidence, Topology topology) {
+        return evidence.replicas().stream()
+                .allMatch(replica ->
+                        replica.isPrimary()
+                                && (!isSloppy() || topology.isSettledMember(replica.node())));
+    }
+
+    boolean isSloppy() {
+        return (kind != null ? kind : BucketProperties.DEFAULT.kind()) == Quorum.Kind.SLOPPY;
+    }
+
+    /**
+     * Mostly majorities of the bucket's N, so that requests have something to promise each other.
+     */
+    static RequestedQuorum draw(SplittableRandom random, int members) {
+        int most = Math.min(members, StoredRecord.MAX_COPIES);
+        Integer n = random.nextInt(4) > 0 ? null : random.nextInt(1, most + 1);
+        int settledN = n != null ? n : Math.min(BucketProperties.DEFAULT.n(), most);
+        ReplicaCount count =
+                switch (random.nextInt(8)) {
+                    case 0 -> new ReplicaCount.Exactly(random.nextInt(1, settledN + 1));
+                    case 1 -> ReplicaCount.Word.ONE;
+                    case 2 -> ReplicaCount.Word.ALL;
+                    case 3, 4 -> ReplicaCount.Word.QUORUM;
+                    default -> null;
+                };
+        Quorum.Kind kind =
+                switch (random.nextInt(4)) {
+                    case 0 -> null;
+                    case 1 -> Quorum.Kind.SLOPPY;
+                    default -> Quorum.Kind.STRICT;
+                };
+        return of(n, count, kind, settledN);
+    }
+
+    /** The same, with nothing left to the bucket. */
+    RequestedQuorum spelledOut() {
+        return new RequestedQuorum(
+                settledN,
+                count != null ? count : ReplicaCount.Word.QUORUM,
+                kind != null ? kind : BucketProperties.DEFAULT.kind(),
+                settledN,
+                required);
+    }
+
+    /** All replicas that there can be. */
+    static RequestedQuorum everybody(int members) {
+        int most = Math.min(members, StoredRecord.MAX_COPIES);
+        return of(most, ReplicaCount.Word.ALL, Quorum.Kind.STRICT, most);
+    }
+
+    /** So many of the first n replicas, and no fallback. */
+    static RequestedQuorum strict(int n, ReplicaCount.Word count) {
+        return of(n, count, Quorum.Kind.STRICT, n);
+    }
+
+    private static RequestedQuorum of(
+            @Nullable Integer n,
+            @Nullable ReplicaCount count,
+            Quorum.@Nullable Kind kind,
+            int settledN) {
+        ReplicaCount asked = count != null ? count : ReplicaCount.Word.QUORUM;
+        return new RequestedQuorum(n, count, kind, settledN, asked.of(settledN));
+    }
+
+    @Override
+    public String toString() {
+        return required + " of " + settledN;
+    }
+}

@@ -1,0 +1,41 @@
+package coterie.simulator.cluster;
+
+import coterie.ring.NodeId;
+import coterie.storage.Mailbox;
+
+/** A shard's mailbox in virtual time. It runs tasks one at a time, unless its process has died. */
+final class SimulatedMailbox implements Mailbox {
+
+    private final TracedScheduler schedule;
+    private final SimulatedProcess process;
+    private final String name;
+    private long busyUntilNanos;
+    private long stalledUntilNanos;
+
+    SimulatedMailbox(TracedScheduler schedule, SimulatedProcess process, String name) {
+        this.schedule = schedule;
+        this.process = process;
+        this.name = name;
+    }
+
+    @Override
+    public void post(Runnable task) {
+        busyUntilNanos = Math.max(busyUntilNanos, schedule.now());
+        schedule.after(busyUntilNanos - schedule.now(), name, () -> process.run(task));
+    }
+
+    NodeId node() {
+        return process.self();
+    }
+
+    /** Does nothing for so long, as under a long garbage collection. */
+    void stall(long nanos) {
+        busyUntilNanos = Math.max(busyUntilNanos, schedule.now()) + nanos;
+        stalledUntilNanos = busyUntilNanos;
+    }
+
+    /** When the last stall ends, or ended. */
+    long stalledUntilNanos() {
+        return stalledUntilNanos;
+    }
+}

@@ -1,0 +1,114 @@
+package coterie.simulator.cluster;
+
+import coterie.consensus.member.DurableState;
+import coterie.replication.membership.DiskRegistration;
+import coterie.replication.membership.MetadataLog;
+import coterie.replication.membership.MetadataLogListener;
+import coterie.replication.membership.metadata.ClusterMetadata;
+import coterie.replication.shard.Environment;
+import coterie.replication.shard.StateStore;
+import coterie.ring.NodeId;
+import java.util.Objects;
+import java.util.Set;
+import java.util.TreeSet;
+
+/**
+ * Runs the metadata log in a simulated process. The process's peers follow the cluster metadata, as
+ * they do in the real transport.
+ */
+final class SimulatedMetadataLog implements MetadataLogListener {
+
+    private final SimulatedCluster cluster;
+    private final SimulatedProcess process;
+    private final MetadataLog metadataLog;
+    private final DiskRegistration registration;
+    private ClusterMetadata state;
+
+    /**
+     * @param disk where the machine keeps its part, and the store puts it
+     * @param environment of the process's first shard
+     */
+    SimulatedMetadataLog(
+            SimulatedCluster cluster,
+            SimulatedProcess process,
+            StateDisk disk,
+            StateStore store,
+            Environment environment) {
+        this.cluster = cluster;
+        this.process = process;
+        // A crash may have left a save on the disk that was never reported as durable.
+        DurableState found = cluster.logs().read(disk.found());
+        cluster.chronicle().saved(process.self(), found);
+        this.metadataLog =
+                new MetadataLog(
+                        cluster.logs(),
+                        process.self(),
+                        found,
+                        (state, durable) -> save(store, state, durable),
+                        environment,
+                        this);
+        this.state = Objects.requireNonNull(metadataLog.state());
+        this.registration =
+                new DiskRegistration(
+                        process.self(),
+                        metadataLog,
+                        environment,
+                        cluster.scenario().seed() % 4 == 0 ? 5 : 3,
+                        () -> true);
+    }
+
+    MetadataLog metadataLog() {
+        return metadataLog;
+    }
+
+    /** Has the cluster agree on which disk the machine has. */
+    DiskRegistration registration() {
+        return registration;
+    }
+
+    /** What the process knows to be agreed on. */
+    ClusterMetadata state() {
+        return state;
+    }
+
+    /** Whether connections with that node are opened and let in. */
+    boolean admits(NodeId node) {
+        return state.addresses().containsKey(node);
+    }
+
+    boolean isFormer(NodeId node) {
+        return state.membership().former().contains(node);
+    }
+
+    private void save(StateStore store, byte[] state, Runnable durable) {
+        store.save(
+                state,
+                () -> {
+                    cluster.chronicle().saved(process.self(), cluster.logs().read(state));
+                    durable.run();
+                });
+    }
+
+    @Override
+    public void agreed(ClusterMetadata agreed) {
+        Set<NodeId> before = new TreeSet<>(state.addresses().keySet());
+        state = agreed;
+        cluster.chronicle().published(process.self(), agreed);
+        process.sabotage().ofTheRing().agreed(agreed);
+        before.removeAll(agreed.addresses().keySet());
+        before.forEach(process::partFrom);
+        if (isFormer(process.self())) {
+            process.leave("it reads in the log that it is a member no more");
+        }
+    }
+
+    @Override
+    public void happened(Enum<?> event) {
+        cluster.schedule().note(process.self() + " event", event.name());
+    }
+
+    @Override
+    public void notUnderstood(String why) {
+        cluster.findings().broken(Rule.NO_NODE_BREAKS, process.self() + " understands not: " + why);
+    }
+}

@@ -1,0 +1,50 @@
+package coterie.simulator.cluster;
+
+import coterie.storage.testkit.VirtualTime;
+
+/** The event queue of a cluster simulation, in which every task has a name and is traced. */
+final class TracedScheduler {
+
+    private final VirtualTime time = new VirtualTime();
+    private final TraceHash trace;
+
+    TracedScheduler(TraceHash trace) {
+        this.trace = trace;
+    }
+
+    /** Plans a task. */
+    void after(long delayNanos, String what, Runnable task) {
+        time.later(
+                delayNanos,
+                () -> {
+                    note(what, "");
+                    task.run();
+                });
+    }
+
+    /**
+     * Lets the next thing happen, unless there is none up to then; false then, with the clock moved
+     * to that time.
+     */
+    boolean step(long untilNanos) {
+        return time.step(untilNanos);
+    }
+
+    /** Nanoseconds since the run began. */
+    long now() {
+        return time.nanos();
+    }
+
+    VirtualTime time() {
+        return time;
+    }
+
+    /** Records something that happens now. */
+    void note(String what, String details) {
+        trace.note(now(), what, details);
+    }
+
+    void note(String what, byte[] details) {
+        trace.note(now(), what, details);
+    }
+}

@@ -1,0 +1,175 @@
+package coterie.simulator.consensus;
+
+import coterie.consensus.Bytes;
+import coterie.consensus.Effects;
+import coterie.consensus.Entry;
+import coterie.consensus.LogMessage;
+import coterie.consensus.LogNotification;
+import coterie.consensus.ProposalOutcome;
+import coterie.consensus.Snapshot;
+import coterie.consensus.member.DurableState;
+import coterie.consensus.member.MemberMessage.Install;
+import coterie.consensus.member.StateWrite;
+import coterie.consensus.member.VoterState;
+import coterie.consensus.paxos.AcceptorState;
+import coterie.consensus.paxos.Ballot;
+import coterie.consensus.paxos.PaxosMessage.Accept;
+import coterie.consensus.paxos.PaxosMessage.Accepted;
+import coterie.consensus.paxos.PaxosMessage.Chosen;
+import coterie.consensus.paxos.PaxosMessage.Confirm;
+import coterie.consensus.paxos.PaxosMessage.Confirmed;
+import coterie.consensus.paxos.PaxosMessage.CountedResponse;
+import coterie.consensus.paxos.PaxosMessage.Promise;
+import coterie.ring.NodeId;
+import coterie.simulator.consensus.history.DiskIdentity;
+import coterie.simulator.consensus.history.ItemId;
+import coterie.simulator.consensus.raft.RaftMessage;
+import coterie.simulator.consensus.raft.RaftState;
+import coterie.simulator.consensus.zab.ZabMessage;
+import coterie.simulator.consensus.zab.ZabState;
+import java.util.List;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
+
+/** Injects a planted {@link ConsensusFault} into a {@link ConsensusHost}. */
+final class ConsensusFaultInjector {
+
+    /** Beyond every item. */
+    static final ItemId END = new ItemId(Long.MAX_VALUE, 0);
+
+    private final ConsensusFault fault;
+
+    ConsensusFaultInjector(ConsensusFault fault) {
+        this.fault = fault;
+    }
+
+    boolean sendsEarly() {
+        return fault == ConsensusFault.SENDS_BEFORE_PERSIST;
+    }
+
+    /** What a disk holds that was empty. */
+    DurableState born(DurableState state) {
+        return fault == ConsensusFault.SKIPS_ENROLMENT ? enrolled(state) : state;
+    }
+
+    /** What a node finds on its disk. */
+    DurableState restarted(DurableState state) {
+        VoterState found =
+                switch (state.votes()) {
+                    case AcceptorState paxos ->
+                            new AcceptorState(
+                                    fault == ConsensusFault.FORGETS_PROMISE
+                                            ? Ballot.NONE
+                                            : paxos.promised(),
+                                    fault == ConsensusFault.FORGETS_VOTE ? null : paxos.accepted());
+                    case RaftState raft -> new RaftFaultInjector(fault).restarted(raft);
+                    case ZabState zab -> new ZabFaultInjector(fault).restarted(zab);
+                    default -> state.votes();
+                };
+        return state.with(new StateWrite.Voted(found));
+    }
+
+    private static DurableState enrolled(DurableState state) {
+        SortedMap<NodeId, Long> nothing = new TreeMap<>();
+        return new DurableState(
+                state.incarnation(),
+                true,
+                nothing,
+                state.votes(),
+                state.snapshot(),
+                state.entries());
+    }
+
+    /** What is left of a disk that was lost. */
+    @Nullable DurableState wiped(DurableState lost, Snapshot initial) {
+        return fault == ConsensusFault.VOTES_WHEN_WIPED
+                ? enrolled(DurableState.fresh(initial, lost.incarnation()))
+                : null;
+    }
+
+    /** What a node hears in place of a message. */
+    LogMessage heard(LogMessage message) {
+        return switch (message) {
+            case Promise promise when fault == ConsensusFault.IGNORES_ACCEPTED ->
+                    new Promise(
+                            promise.generation(),
+                            promise.slot(),
+                            promise.ballot(),
+                            promise.incarnation(),
+                            null);
+            case Chosen chosen
+                    when fault == ConsensusFault.MISHEARS
+                            && chosen.slot().number() % 7 == 5
+                            && chosen.entry() instanceof Entry.Command command ->
+                    new Chosen(
+                            chosen.generation(),
+                            chosen.slot(),
+                            chosen.ballot(),
+                            new Entry.Command(command.id(), Bytes.ofText("misheard")));
+            case RaftMessage raft -> new RaftFaultInjector(fault).heard(raft);
+            case ZabMessage zab -> new ZabFaultInjector(fault).heard(zab);
+            default -> message;
+        };
+    }
+
+    /** What a node says in place of a message. */
+    LogMessage said(LogMessage message) {
+        return message instanceof Install(var snapshot) && fault == ConsensusFault.FORGETS_RECENT
+                ? new Install(
+                        new Snapshot(
+                                snapshot.generation(),
+                                snapshot.slot(),
+                                snapshot.voters(),
+                                List.of(),
+                                snapshot.state()))
+                : message;
+    }
+
+    /** What follows from a request in place of a rejection. */
+    Effects answering(LogMessage request, NodeId asker, long incarnation, Effects effects) {
+        if (fault == ConsensusFault.NONE) {
+            return effects;
+        }
+        List<LogMessage> said = effects.then().sends().stream().map(Effects.Send::message).toList();
+        DiskIdentity signature = new DiskIdentity(incarnation, true);
+        LogMessage consent =
+                switch (request) {
+                    case Accept accept when fault == ConsensusFault.ACCEPTS_BELOW_PROMISE ->
+                            new Accepted(
+                                    accept.generation(),
+                                    accept.slot(),
+                                    accept.ballot(),
+                                    incarnation);
+                    case Confirm confirm when fault == ConsensusFault.CONFIRMS_ALWAYS ->
+                            new Confirmed(
+                                    confirm.generation(),
+                                    confirm.slot(),
+                                    confirm.ballot(),
+                                    incarnation,
+                                    confirm.round());
+                    case RaftMessage raft ->
+                            new RaftFaultInjector(fault).consent(raft, said, signature);
+                    case ZabMessage zab ->
+                            new ZabFaultInjector(fault).consent(zab, said, signature);
+                    default -> null;
+                };
+        boolean granted = said.stream().anyMatch(CountedResponse.class::isInstance);
+        return consent == null || granted
+                ? effects
+                : new Effects(
+                        effects.persist(),
+                        new Effects.Then(
+                                List.of(new Effects.Send(asker, consent)),
+                                effects.then().notices(),
+                                effects.then().events()));
+    }
+
+    /** What a proposer is told. */
+    LogNotification told(LogNotification notice) {
+        return notice instanceof ProposalOutcome.Unknown(var id)
+                        && fault == ConsensusFault.DENIES_UNKNOWN
+                ? new ProposalOutcome.Ineffective(id)
+                : notice;
+    }
+}

@@ -1,0 +1,28 @@
+package coterie.simulator.consensus.history;
+
+import coterie.consensus.Entry;
+import coterie.consensus.Voters;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One entry of a Raft or ZAB log.
+ *
+ * @param voters the new voters, effective as soon as the item is appended; null if unchanged
+ * @param entry the entry for the metadata log's next slot, or the voter change of which this item
+ *     is a step; null for a no-op
+ */
+public record HistoryItem(ItemId stamp, @Nullable Voters voters, @Nullable Entry entry) {
+    /** The change of voters that needs further steps after this one, or null. */
+    Entry.@Nullable ChangeVoters unfinished() {
+        return voters != null
+                        && entry instanceof Entry.ChangeVoters change
+                        && !change.after().equals(voters)
+                ? change
+                : null;
+    }
+
+    /** What fills a slot once this is committed, or null. */
+    public @Nullable Entry decision() {
+        return unfinished() == null ? entry : null;
+    }
+}

@@ -1,0 +1,93 @@
+package coterie.simulator.consensus.zab;
+
+import coterie.consensus.Generation;
+import coterie.consensus.LogMessage;
+import coterie.consensus.Snapshot;
+import coterie.simulator.consensus.history.Checkpoint;
+import coterie.simulator.consensus.history.DiskIdentity;
+import coterie.simulator.consensus.history.HistoryItem;
+import coterie.simulator.consensus.history.ItemId;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The messages between ZAB processes, in the order of the protocol's phases. A zxid is a {@link
+ * ItemId}.
+ */
+public sealed interface ZabMessage extends LogMessage {
+    @Override
+    default boolean asksForVote() {
+        return this instanceof Looking || this instanceof OfLeader;
+    }
+
+    /** A message from the leader or prospective leader of an epoch. */
+    sealed interface OfLeader extends ZabMessage {
+        long epoch();
+    }
+
+    /** Election: the sender hears from no leader, and stands as a candidate. */
+    record Looking(Generation generation, Recency recency) implements ZabMessage {}
+
+    /**
+     * Discovery: the sender supports the candidate, and reports the last epoch that it has
+     * promised.
+     */
+    record CurrentEpoch(Generation generation, long acceptedEpoch, DiskIdentity signature)
+            implements ZabMessage {}
+
+    /** Asks for a promise to accept nothing from an earlier epoch. */
+    record NewEpoch(Generation generation, long epoch, long sentNanos) implements OfLeader {}
+
+    /**
+     * The sender has promised the epoch and awaits synchronisation.
+     *
+     * @param isFirst whether the sender has promised this epoch to no other candidate
+     */
+    record AckEpoch(
+            Generation generation,
+            long epoch,
+            boolean isFirst,
+            Recency recency,
+            ItemId committed,
+            DiskIdentity signature,
+            long sentNanos)
+            implements ZabMessage {}
+
+    /** Synchronisation: the leader's whole history after {@code previous}. */
+    record NewLeader(
+            Generation generation,
+            long epoch,
+            @Nullable Checkpoint checkpoint,
+            ItemId previous,
+            List<HistoryItem> items,
+            long sentNanos)
+            implements OfLeader {
+        @Override
+        public @Nullable Snapshot snapshot() {
+            return checkpoint == null ? null : checkpoint.snapshot();
+        }
+    }
+
+    /**
+     * Broadcast: the next transaction. It names its predecessor because this network, unlike TCP,
+     * reorders messages.
+     */
+    record Proposal(
+            Generation generation, long epoch, ItemId previous, HistoryItem item, long sentNanos)
+            implements OfLeader {}
+
+    /** The sender has durably stored this epoch's history up to {@code upTo}. */
+    record Ack(
+            Generation generation, long epoch, ItemId upTo, DiskIdentity signature, long sentNanos)
+            implements ZabMessage {}
+
+    /** Tells a follower to deliver all transactions up to {@code upTo}. */
+    record Commit(Generation generation, long epoch, ItemId upTo) implements OfLeader {}
+
+    /** A heartbeat, which shows a follower what it has missed. */
+    record Ping(Generation generation, long epoch, ItemId last, ItemId committed, long sentNanos)
+            implements OfLeader {}
+
+    /** The sender has promised this later epoch. */
+    record StaleEpoch(Generation generation, long acceptedEpoch) implements ZabMessage {}
+}

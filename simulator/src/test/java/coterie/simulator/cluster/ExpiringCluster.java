@@ -1,0 +1,212 @@
+package coterie.simulator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.Node;
+import coterie.replication.api.GetRequest;
+import coterie.replication.api.ListOutcome;
+import coterie.replication.api.ListRequest;
+import coterie.replication.api.PutRequest;
+import coterie.replication.api.Quorum;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.ReplicaCount;
+import coterie.replication.api.StrongOutcome;
+import coterie.replication.api.StrongRequest;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.shard.Event;
+import coterie.replication.strong.register.Condition;
+import coterie.replication.strong.register.Version;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.storage.table.ShardTable;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Content;
+import coterie.storage.version.Siblings;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.SplittableRandom;
+import java.util.function.Consumer;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Four nodes with leases, cluster time and strong keys, and a client that waits for each response.
+ */
+final class ExpiringCluster {
+    static final Key KEY = Key.of(ExpiryInterceptor.PREFIX, new byte[] {'k'});
+    static final long TIMEOUT_NANOS = 5_000 * Scenario.MILLIS;
+
+    final SimulatedCluster cluster;
+    final ExpiryInterceptor interceptor;
+
+    /** The three primaries of {@link #KEY}, and then the node that is none. */
+    final List<Machine> machines;
+
+    private final ExpiryFault fault;
+
+    ExpiringCluster(ExpiryFault fault) {
+        this(fault, Scenario.RepairConfig.WITHOUT_HINTS);
+    }
+
+    ExpiringCluster(ExpiryFault fault, Scenario.RepairConfig repair) {
+        Scenario plot = Scenario.ofPlot(1, 0, 0, PlantedFault.NONE);
+        Scenario scenario =
+                new Scenario(
+                        plot.seed(),
+                        plot.ring(),
+                        plot.shards(),
+                        plot.keys(),
+                        0,
+                        0,
+                        0,
+                        plot.requestsInFlight(),
+                        4,
+                        Scenario.NetworkFaults.FAIR,
+                        plot.troubles(),
+                        LatencyModel.STEADY,
+                        repair,
+                        plot.turnover(),
+                        plot.fault());
+        this.fault = fault;
+        this.cluster =
+                new SimulatedCluster(
+                        scenario,
+                        new TracedScheduler(new TraceHash((_, _, _) -> {})),
+                        new SplittableRandom(1),
+                        NodeObserver.SILENT);
+        this.interceptor = new ExpiryInterceptor(cluster, fault);
+        this.machines = cluster.primaries(KEY, 4).stream().map(cluster::machine).toList();
+        machines.forEach(Machine::start);
+        cluster.beginStrongKeys();
+        pass(3_000);
+        ask(listener ->
+                node(0).strongKeys()
+                        .strong(
+                                new StrongRequest(
+                                        KEY, StrongRequest.Read.READ, null, TIMEOUT_NANOS),
+                                listener::accept));
+        pass(2_000);
+    }
+
+    Node node(int index) {
+        return Objects.requireNonNull(machines.get(index).process()).node();
+    }
+
+    void pass(long millis) {
+        cluster.schedule().time().pass(millis);
+    }
+
+    void setClocks(long skewMillis) {
+        machines.forEach(machine -> machine.setClockSkewMillis(skewMillis));
+    }
+
+    void restart(int index) {
+        machines.get(index).crash();
+        machines.get(index).start();
+        pass(6_000);
+    }
+
+    int count(Event event) {
+        return cluster.marks().getOrDefault(event, 0);
+    }
+
+    /** Sends a request and waits for its outcome. */
+    Object ask(Consumer<Consumer<Object>> request) {
+        List<Object> outcomes = new ArrayList<>();
+        request.accept(outcomes::add);
+        for (int waited = 0; outcomes.isEmpty() && waited < 2_000; waited++) {
+            pass(5);
+        }
+        assertThat(outcomes).hasSize(1);
+        return outcomes.getFirst();
+    }
+
+    /** A value with a time to live, stamped as the HTTP API of that node would. */
+    Content value(int node, String name, long ttlMillis) {
+        long now =
+                fault == ExpiryFault.OWN_CLOCK_STAMPS
+                        ? machines.get(node).wallMillis()
+                        : node(node).clusterMillis();
+        assertThat(now).isNotEqualTo(Value.NO_TIME);
+        return NamedValues.named(name, 0).expiringAt(now + ttlMillis);
+    }
+
+    /** Writes {@link #KEY}, and returns the context for the next write. */
+    CausalContext put(int node, Value value, @Nullable CausalContext seen, int w) {
+        PutRequest put =
+                new PutRequest(
+                        KEY,
+                        value,
+                        seen,
+                        3,
+                        new ReplicaCount.Exactly(w),
+                        Quorum.Kind.STRICT,
+                        TIMEOUT_NANOS);
+        Object outcome = ask(listener -> node(node).ordinaryKeys().put(put, listener::accept));
+        assertThat(outcome).isInstanceOf(WriteOutcome.Written.class);
+        return ((WriteOutcome.Written) outcome).context();
+    }
+
+    /** The names of the siblings that a read of all replicas returns. */
+    List<String> get(int node) {
+        GetRequest get =
+                new GetRequest(
+                        KEY, null, 3, ReplicaCount.Word.ALL, Quorum.Kind.STRICT, TIMEOUT_NANOS);
+        Object outcome = ask(listener -> node(node).ordinaryKeys().get(get, listener::accept));
+        assertThat(outcome).isInstanceOf(ReadOutcome.Read.class);
+        return ((ReadOutcome.Read) outcome)
+                .siblings().values().stream().map(one -> NamedValues.name(one.value())).toList();
+    }
+
+    Object strong(int node, StrongRequest.Action action) {
+        return ask(listener ->
+                node(node)
+                        .strongKeys()
+                        .strong(
+                                new StrongRequest(KEY, action, null, TIMEOUT_NANOS),
+                                listener::accept));
+    }
+
+    /** Writes the strong {@link #KEY}, and returns its version. */
+    Version putStrong(int node, Content value) {
+        Object outcome = strong(node, new StrongRequest.Change(Condition.Always.ALWAYS, value));
+        assertThat(outcome).isInstanceOf(StrongOutcome.Changed.class);
+        return Objects.requireNonNull(((StrongOutcome.Changed) outcome).version());
+    }
+
+    /** How many ordinary and strong keys are listed. */
+    int listed(int node) {
+        ListRequest list = new ListRequest(KEY.bucket(), new byte[0], null, 10, TIMEOUT_NANOS);
+        return Stream.of(
+                        ask(listener -> node(node).ordinaryKeys().list(list, listener::accept)),
+                        ask(listener -> node(node).strongKeys().listStrong(list, listener::accept)))
+                .mapToInt(outcome -> ((ListOutcome.Listed) outcome).keys().size())
+                .sum();
+    }
+
+    Siblings stored(int node) {
+        return machines.get(node).durably(KEY).siblings();
+    }
+
+    int rows(ShardTable table) {
+        return machines.stream().mapToInt(one -> ExpiryInterceptor.rows(one, table)).sum();
+    }
+
+    /** From now on, writes do not reach these replicas from others. */
+    void missWrites(Integer... nodes) {
+        List<NodeId> deaf = Stream.of(nodes).map(node -> machines.get(node).id()).toList();
+        interceptor.loses =
+                (to, message) -> message instanceof WriteRequest.Replicate && deaf.contains(to);
+    }
+
+    /** Runs a round of anti-entropy on one node after another. */
+    void repair() {
+        for (int node = 0; node < machines.size(); node++) {
+            node(node).repair().startRound(_ -> {});
+            pass(2_500);
+        }
+    }
+}

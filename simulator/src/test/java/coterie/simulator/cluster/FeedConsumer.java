@@ -1,0 +1,121 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.Node;
+import coterie.replication.api.FeedCursor;
+import coterie.replication.api.FeedOutcome;
+import coterie.replication.api.FeedRequest;
+import coterie.ring.Key;
+import coterie.storage.ChangeFilter;
+import coterie.storage.binary.MalformedException;
+import coterie.storage.version.Content;
+import coterie.storage.version.Sibling;
+import coterie.storage.version.Value;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.SortedMap;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/** Builds a copy of a bucket from its feed, and keeps its cursor as text. */
+final class FeedConsumer {
+    final ChangeFilter filter;
+
+    /** The names of each key's values. */
+    final SortedMap<Key, List<String>> copy = new TreeMap<>();
+
+    /** The lasting values that came back after an event had replaced them. */
+    final List<String> returned = new ArrayList<>();
+
+    int events;
+    int restarts;
+    boolean skipsPast;
+    private final FeedFault fault;
+    private final Set<String> replaced = new TreeSet<>();
+    private final Set<String> expiring = new TreeSet<>();
+    private @Nullable String cursor;
+
+    FeedConsumer(ChangeFilter filter, FeedFault fault) {
+        this.filter = filter;
+        this.fault = fault;
+    }
+
+    static ChangeFilter all(SimulatedCluster cluster, boolean isStrong) {
+        return new ChangeFilter(
+                ExpiryInterceptor.PREFIX,
+                isStrong,
+                new byte[0],
+                0,
+                cluster.partitioner().partitions());
+    }
+
+    FeedRequest request(Node node, int limit, long waitMillis) {
+        try {
+            FeedCursor since = cursor == null ? null : FeedCursor.decode(cursor, filter);
+            return new FeedRequest(
+                    filter,
+                    since != null && fault == FeedFault.NO_410 ? renewed(since, node) : since,
+                    skipsPast && since == null,
+                    limit,
+                    waitMillis * Scenario.MILLIS,
+                    3_000 * Scenario.MILLIS);
+        } catch (MalformedException e) {
+            throw new IllegalStateException(e);
+        }
+    }
+
+    private static FeedCursor renewed(FeedCursor was, Node node) {
+        return new FeedCursor(
+                was.feedId(), node.clusterMillis(), was.shardCounts(), was.positions());
+    }
+
+    /** Returns whether it has caught up. */
+    boolean take(Node node, Object outcome) {
+        if (outcome instanceof FeedOutcome.Events page) {
+            page.events().forEach(this::apply);
+            cursor =
+                    (fault == FeedFault.ALWAYS_FRESH ? renewed(page.cursor(), node) : page.cursor())
+                            .encode(filter);
+            return page.isCaughtUp();
+        }
+        if (outcome == FeedOutcome.Rejection.TOO_OLD
+                || outcome == FeedOutcome.Rejection.OTHER_FEED) {
+            restarts++;
+            cursor = null;
+            copy.clear();
+            replaced.clear();
+        }
+        return false;
+    }
+
+    static List<Value> values(FeedOutcome.Event event) {
+        if (event.isDeleted()) {
+            return List.of();
+        }
+        return event.strong() != null
+                ? List.of(event.strong().content())
+                : Objects.requireNonNull(event.ordinary()).siblings().values().stream()
+                        .map(Sibling::value)
+                        .filter(Content.class::isInstance)
+                        .toList();
+    }
+
+    private void apply(FeedOutcome.Event event) {
+        events++;
+        values(event).stream()
+                .filter(Value::hasExpiry)
+                .map(NamedValues::name)
+                .forEach(expiring::add);
+        List<String> names = values(event).stream().map(NamedValues::name).toList();
+        names.stream()
+                .filter(name -> replaced.contains(name) && !expiring.contains(name))
+                .forEach(returned::add);
+        List<String> before =
+                names.isEmpty() ? copy.remove(event.key()) : copy.put(event.key(), names);
+        if (before != null) {
+            before.stream().filter(name -> !names.contains(name)).forEach(replaced::add);
+        }
+    }
+}

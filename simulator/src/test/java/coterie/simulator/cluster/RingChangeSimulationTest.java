@@ -1,0 +1,90 @@
+package coterie.simulator.cluster;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.replication.testkit.Seeds;
+import coterie.simulator.consensus.LogProtocol;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+/** Rings that change at random, while clients work and everything else befalls the cluster, too. */
+class RingChangeSimulationTest {
+
+    private static final Seeds SEEDS = new Seeds(1, 1);
+    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(8);
+    private static final int CHANGES = 4;
+    private static final int LONG_SEEDS = 200;
+    private static final int MANY_CHANGES = 50;
+
+    @Test
+    void keepsEveryRuleThroughChangesOfTheRingAndDoesTheSameEachTime() {
+        runTwice(SEEDS);
+    }
+
+    @Test
+    @Tag("ci")
+    void keepsEveryRuleAndDoesTheSameEachTimeInTheRemainingSeeds() {
+        runTwice(CI_SEEDS);
+    }
+
+    private static void runTwice(Seeds seeds) {
+        for (long seed : seeds) {
+            Scenario scenario = Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE);
+
+            Simulation.Result once = Simulation.run(scenario);
+            Simulation.Result again = Simulation.run(scenario);
+
+            assertThat(once.violations()).as("seed %d", seed).isEmpty();
+            assertThat(again.traceHash()).as("seed %d", seed).isEqualTo(once.traceHash());
+            assertThat(once.membership().epoch().value()).isGreaterThan(CHANGES);
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("ring-changes")
+    void keepsEveryRuleThroughChangesOfTheRingOverManySeeds() {
+        for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
+            Scenario scenario = Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE);
+
+            assertThat(Simulation.run(scenario).violations()).as("seed %d", seed).isEmpty();
+        }
+    }
+
+    @Test
+    @Tag("long")
+    @Tag("ring-changes")
+    void losesNothingThroughFiftyChangesInARow() {
+        Scenario scenario = Scenario.ofChanges(1, MANY_CHANGES, PlantedFault.NONE);
+
+        assertThat(Simulation.run(scenario).violations()).isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RAFT", "ZAB"})
+    @Tag("ci")
+    void keepsTheSameRulesOverAnotherLog(LogProtocol log) {
+        keepsEveryRule(log, new Seeds(1, CI_SEEDS.last()));
+    }
+
+    @ParameterizedTest
+    @EnumSource(names = {"RAFT", "ZAB"})
+    @Tag("long")
+    @Tag("ring-changes")
+    void keepsTheSameRulesOverAnotherLogOverManySeeds(LogProtocol log) {
+        keepsEveryRule(log, Seeds.ofLongRun(LONG_SEEDS));
+    }
+
+    private static void keepsEveryRule(LogProtocol log, Seeds seeds) {
+        for (long seed : seeds) {
+            Simulation.Result result =
+                    Simulation.run(Scenario.ofChanges(seed, CHANGES, PlantedFault.NONE, log));
+
+            assertThat(result.violations()).as("seed %d", seed).isEmpty();
+            assertThat(seed > CI_SEEDS.last() || result.membership().epoch().value() > CHANGES)
+                    .isTrue();
+        }
+    }
+}

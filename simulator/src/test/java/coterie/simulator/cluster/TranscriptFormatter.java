@@ -1,0 +1,293 @@
+package coterie.simulator.cluster;
+
+import coterie.replication.api.Failure;
+import coterie.replication.api.KeyWrite;
+import coterie.replication.api.QuorumReceipt;
+import coterie.replication.api.ReadOutcome;
+import coterie.replication.api.WriteOutcome;
+import coterie.replication.transport.message.ConsensusMessage;
+import coterie.replication.transport.message.FeedPeerRequest;
+import coterie.replication.transport.message.Gossip;
+import coterie.replication.transport.message.LeaseGrant;
+import coterie.replication.transport.message.Message;
+import coterie.replication.transport.message.PeerReply;
+import coterie.replication.transport.message.PeerRequest;
+import coterie.replication.transport.message.PeerRequest.ReadRange;
+import coterie.replication.transport.message.PeerRequest.ReportRequest;
+import coterie.replication.transport.message.RegisterReply;
+import coterie.replication.transport.message.RegisterRequest;
+import coterie.replication.transport.message.RepairReply;
+import coterie.replication.transport.message.RepairRequest;
+import coterie.replication.transport.message.RingReport;
+import coterie.replication.transport.message.RollbackMessage.PositionReport;
+import coterie.replication.transport.message.RollbackMessage.WitnessReply;
+import coterie.replication.transport.message.RollbackMessage.WitnessRequest;
+import coterie.replication.transport.message.WriteRequest;
+import coterie.ring.NodeId;
+import coterie.ring.Target;
+import coterie.storage.version.Actor;
+import coterie.storage.version.CausalContext;
+import coterie.storage.version.Dot;
+import coterie.storage.version.Siblings;
+import java.util.Map;
+import java.util.TreeMap;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Messages, outcomes and what they are made of, in as few words as a reader needs.
+ *
+ * <p>The incarnation of a node is written as its name, a later one with a stroke for each before
+ * it, since its number is random: {@code n1.4:7} is dot 7 of n1, under the birth 4. A context is
+ * what it covers: {@code {n1.4≤7 n2.1:3}} has n1's dots up to 7, and of n2's the third alone.
+ */
+final class TranscriptFormatter {
+
+    private final Map<Long, String> incarnations = new TreeMap<>();
+
+    /** Gives the incarnation of an actor its name, unless it has one. */
+    void named(NodeId node, Actor actor) {
+        if (!incarnations.containsKey(actor.incarnation())) {
+            long earlier =
+                    incarnations.values().stream()
+                            .filter(name -> name.replace("'", "").equals(node.value()))
+                            .count();
+            incarnations.put(actor.incarnation(), node + "'".repeat((int) earlier));
+        }
+    }
+
+    String of(Message message) {
+        return switch (message) {
+            case PeerRequest.Read read ->
+                    "Read " + read.key() + (read.withHints() ? ", hints as well" : "");
+            case WriteRequest.Replicate replicate -> of(replicate);
+            case WriteRequest.Deliver deliver ->
+                    "Deliver " + deliver.key() + " " + of(deliver.record().siblings());
+            case WriteRequest.ForwardWrite write ->
+                    "ForwardWrite "
+                            + write.key()
+                            + " "
+                            + NamedValues.name(((KeyWrite.Store) write.action()).value())
+                            + after(write.seen())
+                            + ", N="
+                            + write.terms().n()
+                            + " W="
+                            + write.terms().count();
+            case PeerRequest.ListKeys list ->
+                    "ListKeys " + list.bucket() + " of " + list.partition();
+            case ReadRange range -> "ReadRange " + range.fetch().keys().bucket();
+            case PeerReply.RangePage page -> "RangePage, " + page.rows().size();
+            case PeerRequest.Probe _ -> "Probe";
+            case ReportRequest report -> "Report " + report.topic();
+            case RegisterRequest.Ask ask ->
+                    ask.request().getClass().getSimpleName() + " " + ask.key();
+            case RegisterRequest.Compare compare -> "compare " + compare.ballots();
+            case RegisterReply.Behind behind -> "behind in " + behind.keys();
+            case RegisterRequest.Fetch fetch -> "Fetch of " + fetch.partition();
+            case RegisterReply.Registers page -> "Registers, " + page.registers().size();
+            case RegisterRequest.ListRegisters(var keys) ->
+                    "ListRegisters " + keys.bucket() + " of " + keys.partition();
+            case RegisterReply.Listed page -> "Listed, " + page.entries().size();
+            case RegisterRequest.Propose propose -> "Propose " + propose.key();
+            case RegisterReply.AcceptorResponse said -> said.answer().getClass().getSimpleName();
+            case RegisterReply.ProposeReply settled -> settled.outcome().getClass().getSimpleName();
+            case RepairRequest<?> repair -> of(repair);
+            case PeerReply.ReadReply held ->
+                    "HeldReply "
+                            + of(held.record().siblings())
+                            + ", copies "
+                            + held.record().copies()
+                            + (held.verified() ? "" : ", unverified");
+            case PeerReply.Stored _ -> "Stored";
+            case PeerReply.Delivered delivered ->
+                    "Delivered" + (delivered.pauseMillis() > 0 ? ", pause" : "");
+            case PeerReply.Forwarded forwarded -> "Forwarded " + of(forwarded.outcome());
+            case PeerReply.Keys keys -> "Keys, " + keys.keys().size() + " of them";
+            case WriteRequest.ReplicateDelta _,
+                    FeedPeerRequest<?> _,
+                    PeerReply.ChangePage _,
+                    PeerReply.Stamped _,
+                    PeerReply.Present _,
+                    PeerReply.TraceSteps _,
+                    PeerReply.Reported _,
+                    Gossip _ ->
+                    message.getClass().getSimpleName();
+
+            case ConsensusMessage consensus -> consensus.message().getClass().getSimpleName();
+            case RingReport report -> "RingReport of epoch " + report.epoch();
+            case LeaseGrant grant -> "LeaseGrant" + (grant.given() ? "" : ", none");
+            case PositionReport _ -> "Position";
+            case WitnessRequest _ -> "Remember";
+            case WitnessReply _ -> "Remembered";
+            case RepairReply repair -> of(repair);
+            case PeerReply.Refused rejected -> "Refused " + rejected.reason();
+        };
+    }
+
+    private String of(WriteRequest.Replicate replicate) {
+        return "Replicate "
+                + replicate.key()
+                + " "
+                + of(replicate.record().siblings())
+                + ", copies "
+                + replicate.record().copies()
+                + (replicate.hintFor() == null ? "" : ", a hint for " + replicate.hintFor());
+    }
+
+    private static String of(RepairRequest<?> request) {
+        String partition = " of partition " + request.partition();
+        return switch (request) {
+            case RepairRequest.TreeNode node ->
+                    "TreeNode "
+                            + node.level()
+                            + "/"
+                            + node.index()
+                            + partition
+                            + ", copies ≥ "
+                            + node.minCopies();
+            case RepairRequest.LeafVersions leaves ->
+                    "LeafVersions "
+                            + leaves.leaves().first()
+                            + "…"
+                            + leaves.leaves().last()
+                            + partition
+                            + (leaves.after() == null ? "" : " after " + leaves.after());
+            case RepairRequest.RehashLeaves leaves ->
+                    "RehashLeaves "
+                            + leaves.leaves().first()
+                            + "…"
+                            + leaves.leaves().last()
+                            + partition;
+            case RepairRequest.FoldTotals fold -> "FoldTotals, " + fold.phase() + " " + fold.key();
+            case RepairRequest.CollectTombstones collect ->
+                    "CollectTombstones, "
+                            + collect.phase()
+                            + ": "
+                            + collect.tombstones().stream()
+                                    .map(one -> one.expected().key().toString())
+                                    .collect(Collectors.joining(" "));
+            case RepairRequest.VerifiedWithAll asked ->
+                    "VerifiedWithAll" + partition + " within " + asked.withinMillis() + " ms";
+            case RepairRequest.FetchRecords fetch ->
+                    "FetchRecords"
+                            + partition
+                            + ", copies "
+                            + fetch.minCopies()
+                            + "…"
+                            + fetch.maxCopies()
+                            + (fetch.after() == null ? "" : " after " + fetch.after());
+            case RepairRequest.FindMissing find ->
+                    "FindMissing"
+                            + partition
+                            + ": "
+                            + find.versions().stream()
+                                    .map(version -> version.key().toString())
+                                    .collect(Collectors.joining(" "));
+        };
+    }
+
+    private static String of(RepairReply reply) {
+        return switch (reply) {
+            case RepairReply.TreeDigests digests ->
+                    "TreeDigests, "
+                            + digests.children().stream().filter(child -> !child.isNone()).count()
+                            + " of "
+                            + digests.children().size()
+                            + " not empty"
+                            + (digests.trusted() ? "" : ", untrusted");
+            case RepairReply.Versions versions ->
+                    "Versions of "
+                            + versions.versions().stream()
+                                    .map(version -> version.key().toString())
+                                    .collect(Collectors.joining(" ", "[", "]"));
+            case RepairReply.Rehashed _ -> "Rehashed";
+            case RepairReply.Totals named -> "Totals, " + named.totals().size();
+            case RepairReply.Collected collected -> "Collected " + collected.which();
+            case RepairReply.Verified verified ->
+                    verified.withAll() ? "Verified" : "Verified not with all";
+            case RepairReply.Records records ->
+                    "Records of "
+                            + records.records().stream()
+                                    .map(record -> record.key().toString())
+                                    .collect(Collectors.joining(" ", "[", "]"));
+            case RepairReply.Missing missing -> "Missing " + missing.which();
+        };
+    }
+
+    String of(WriteOutcome outcome) {
+        return switch (outcome) {
+            case WriteOutcome.Written written ->
+                    "Written " + of(written.context()) + of(written.evidence(), "W");
+            case WriteOutcome.Refused rejected -> "Refused " + rejected.reason();
+            case Failure failure -> of(failure);
+        };
+    }
+
+    String of(ReadOutcome outcome) {
+        return switch (outcome) {
+            case ReadOutcome.Read read -> "Read " + of(read.siblings()) + of(read.evidence(), "R");
+            case Failure failure -> of(failure);
+        };
+    }
+
+    private static String of(QuorumReceipt evidence, String letter) {
+        return ", by "
+                + evidence.replicas().stream()
+                        .map(Target::toString)
+                        .collect(Collectors.joining(" "))
+                + " for "
+                + letter
+                + "="
+                + evidence.required()
+                + ", coordinator "
+                + evidence.coordinator();
+    }
+
+    private static String of(Failure failure) {
+        return failure instanceof Failure.QuorumNotMet notMet
+                ? "QuorumNotMet "
+                        + notMet.received()
+                        + " of "
+                        + notMet.required()
+                        + " ("
+                        + notMet.replicas().stream()
+                                .map(report -> report.replica() + " " + report.state())
+                                .collect(Collectors.joining(", "))
+                        + "), "
+                        + notMet.outcome()
+                : failure.toString();
+    }
+
+    String of(Siblings siblings) {
+        if (siblings.context().isEmpty()) {
+            return "nothing";
+        }
+        return siblings.values().stream()
+                        .map(sibling -> NamedValues.name(sibling.value()) + "@" + of(sibling.dot()))
+                        .collect(Collectors.joining(" "))
+                + " "
+                + of(siblings.context());
+    }
+
+    String of(CausalContext context) {
+        return Stream.concat(
+                        context.vector().stream().map(top -> of(top.actor()) + "≤" + top.counter()),
+                        context.singles().stream().map(this::of))
+                .sorted()
+                .collect(Collectors.joining(" ", "{", "}"));
+    }
+
+    /** With what context a client writes. */
+    String after(@Nullable CausalContext seen) {
+        return seen == null ? "" : " after " + of(seen);
+    }
+
+    private String of(Dot dot) {
+        return of(dot.actor()) + ":" + dot.counter();
+    }
+
+    private String of(Actor actor) {
+        return incarnations.getOrDefault(actor.incarnation(), "?") + "." + actor.birth();
+    }
+}

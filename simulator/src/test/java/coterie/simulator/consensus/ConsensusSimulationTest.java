@@ -1,0 +1,107 @@
+package coterie.simulator.consensus;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import coterie.consensus.member.LogEvent;
+import coterie.replication.testkit.Seeds;
+import java.util.EnumSet;
+import java.util.Set;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.EnumSource;
+
+class ConsensusSimulationTest {
+
+    private static final Seeds SEEDS = new Seeds(1, 100);
+    private static final Seeds CI_SEEDS = SEEDS.followingUpTo(1_500);
+    private static final int LONG_SEEDS = 20_000;
+
+    /** What no correct node does: {@code PaxosNodeTest} does it. */
+    private static final Set<LogEvent> SEEN_ELSEWHERE =
+            EnumSet.of(
+                    LogEvent.FORGED_BALLOT,
+                    LogEvent.FORGED_PROPOSAL,
+                    LogEvent.IMPOSSIBLE_SLOT,
+                    LogEvent.OTHER_GENERATION,
+                    LogEvent.GENERATION_ADOPTED,
+                    LogEvent.PROPOSALS_FULL);
+
+    /**
+     * Two of three voters lose their disks there, and only the second knew that the first was
+     * admitted again. Such a cluster has to stop, and to be recovered.
+     */
+    private static final Set<Long> TWO_DISKS_LOST = Set.of(10_874L, 15_793L, 18_369L, 18_814L);
+
+    /** What Raft and ZAB do not count. */
+    private static final Set<LogEvent> OF_PAXOS =
+            EnumSet.of(
+                    LogEvent.UNADMITTED_VOTE,
+                    LogEvent.CAMPAIGN_FAILED,
+                    LogEvent.ENTRY_ADOPTED,
+                    LogEvent.PREPARED_ANEW,
+                    LogEvent.ADMISSION_ASKED);
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("long")
+    @Tag("consensus")
+    void everyRuleHoldsOverManySeeds(LogProtocol protocol) {
+        for (long seed : Seeds.ofLongRun(LONG_SEEDS)) {
+            boolean isLost = protocol == LogProtocol.PAXOS && TWO_DISKS_LOST.contains(seed);
+            assertThat(
+                            ConsensusSimulation.run(
+                                            ConsensusScenario.of(
+                                                    protocol, seed, ConsensusFault.NONE))
+                                    .broken())
+                    .as("seed %d", seed)
+                    .isEqualTo(isLost ? Set.of(ConsensusRule.PROGRESS_IS_MADE) : Set.of());
+        }
+    }
+
+    /** A founder that had not enrolled yet was left out, and another one lost its disk. */
+    @ParameterizedTest
+    @EnumSource
+    void aSilentInitialMemberIsAdmittedWithTheOthers(LogProtocol protocol) {
+        assertThat(
+                        ConsensusSimulation.run(
+                                        ConsensusScenario.of(protocol, 4_897, ConsensusFault.NONE))
+                                .violations())
+                .isEmpty();
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    void everyRuleHoldsAndEverySeedCanBeReplayed(LogProtocol protocol) {
+        runTwice(protocol, SEEDS);
+    }
+
+    @ParameterizedTest
+    @EnumSource
+    @Tag("ci")
+    void everyRuleHoldsAndEveryEventOccursInTheRemainingSeeds(LogProtocol protocol) {
+        Set<LogEvent> expected = EnumSet.complementOf(EnumSet.copyOf(SEEN_ELSEWHERE));
+        if (protocol != LogProtocol.PAXOS) {
+            expected.removeAll(OF_PAXOS);
+        }
+
+        assertThat(runTwice(protocol, CI_SEEDS)).containsAll(expected);
+    }
+
+    /** Returns the events that occurred. */
+    private static Set<LogEvent> runTwice(LogProtocol protocol, Seeds seeds) {
+        Set<LogEvent> seen = EnumSet.noneOf(LogEvent.class);
+        long slots = 0;
+        for (long seed : seeds) {
+            ConsensusScenario scenario = ConsensusScenario.of(protocol, seed, ConsensusFault.NONE);
+            ConsensusSimulation.Result result = ConsensusSimulation.run(scenario);
+            ConsensusSimulation.Result again = ConsensusSimulation.run(scenario);
+
+            assertThat(result.violations()).as("seed %d: %s", seed, scenario).isEmpty();
+            assertThat(again.hash()).as("seed %d", seed).isEqualTo(result.hash());
+            seen.addAll(result.events());
+            slots += result.slots();
+        }
+        assertThat(slots).isGreaterThan(10 * seeds.count());
+        return seen;
+    }
+}

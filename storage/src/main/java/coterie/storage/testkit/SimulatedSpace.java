@@ -1,0 +1,80 @@
+package coterie.storage.testkit;
+
+import coterie.storage.core.DiskSpace;
+import java.io.IOException;
+
+/** The free space of a simulated disk: plenty, only the reserve, or none. */
+public final class SimulatedSpace implements DiskSpace {
+
+    private static final long PLENTY_BYTES = 1L << 40;
+
+    private long reserveBytes;
+    private boolean full;
+    private boolean reserved;
+    private boolean reserveIsLost;
+
+    /** Thrown when the disk is full. */
+    public static final class FullException extends IOException {
+        private static final long serialVersionUID = 1L;
+
+        public FullException() {
+            super("the simulated disk is full");
+        }
+    }
+
+    /** The same with a reserve of so many bytes. */
+    SimulatedSpace withReserve(long bytes) {
+        reserveBytes = bytes;
+        return this;
+    }
+
+    void fill(boolean reserveToo) {
+        full = true;
+        reserveIsLost = reserveToo;
+    }
+
+    void mend() {
+        full = false;
+        reserveIsLost = false;
+    }
+
+    boolean isFull() {
+        return full;
+    }
+
+    @Override
+    public long usableBytes() {
+        if (!full) {
+            return PLENTY_BYTES;
+        }
+        return reserved || reserveIsLost ? 0 : reserveBytes;
+    }
+
+    @Override
+    public boolean isNoSpace(IOException fault) {
+        return fault instanceof FullException;
+    }
+
+    @Override
+    public long reserveBytes() {
+        return reserveBytes;
+    }
+
+    @Override
+    public boolean hasReserve() {
+        return reserved || reserveBytes == 0;
+    }
+
+    @Override
+    public void releaseReserve() {
+        reserved = false;
+    }
+
+    @Override
+    public void rebuildReserve() throws IOException {
+        if (usableBytes() < reserveBytes) {
+            throw new FullException();
+        }
+        reserved = true;
+    }
+}

@@ -1,0 +1,170 @@
+package coterie.storage.testkit;
+
+import coterie.storage.core.Flusher;
+import coterie.storage.core.SortedTables;
+import coterie.storage.core.SortedTables.Reader;
+import coterie.storage.core.SortedTables.Transaction;
+import coterie.storage.core.TableUsage;
+import coterie.storage.table.ShardTable;
+import java.io.IOException;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.Objects;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/** In-memory sorted tables. Each transaction reaches the disk atomically. */
+final class SimulatedTables implements SortedTables {
+
+    private static final long ROW_BYTES = 16;
+
+    private final SimulatedDisk disk;
+    private final long maxBytes;
+
+    SimulatedTables(SimulatedDisk disk, long maxBytes) {
+        this.disk = disk;
+        this.maxBytes = maxBytes;
+    }
+
+    @Override
+    public View view(Reader reader) {
+        return new View() {
+            @Override
+            public void open() {}
+
+            @Override
+            public void close() {}
+
+            @Override
+            public @Nullable ByteBuffer get(ShardTable table, byte[] key) {
+                byte[] row = disk.stored(table, key, reader);
+                return row == null ? null : ByteBuffer.wrap(row);
+            }
+
+            @Override
+            public Cursor cursor(ShardTable table) {
+                return new Place(disk.readable(table));
+            }
+        };
+    }
+
+    private static final class Place implements Cursor {
+
+        private final NavigableMap<byte[], byte[]> rows;
+
+        private Map.@Nullable Entry<byte[], byte[]> row;
+
+        Place(NavigableMap<byte[], byte[]> rows) {
+            this.rows = rows;
+        }
+
+        @Override
+        public boolean seek(byte[] key) {
+            row = rows.ceilingEntry(key);
+            return row != null;
+        }
+
+        @Override
+        public boolean seekBefore(byte[] key) {
+            row = rows.lowerEntry(key);
+            return row != null;
+        }
+
+        @Override
+        public boolean next() {
+            row = row == null ? rows.firstEntry() : rows.higherEntry(row.getKey());
+            return row != null;
+        }
+
+        @Override
+        public boolean previous() {
+            return seekBefore(Objects.requireNonNull(row).getKey());
+        }
+
+        @Override
+        public ByteBuffer key() {
+            return ByteBuffer.wrap(Objects.requireNonNull(row).getKey());
+        }
+
+        @Override
+        public ByteBuffer value() {
+            return ByteBuffer.wrap(Objects.requireNonNull(row).getValue());
+        }
+
+        @Override
+        public void close() {}
+    }
+
+    @SuppressWarnings("ArrayRecordComponent") // compared by nobody
+    private record Row(ShardTable table, byte @Nullable [] key, byte @Nullable [] value) {}
+
+    @Override
+    public void commit(Consumer<Transaction> changes) throws IOException {
+        List<Row> rows = new ArrayList<>();
+        changes.accept(
+                new Transaction() {
+                    @Override
+                    public void put(
+                            ShardTable table, byte[] key, byte[] bytes, int from, int length) {
+                        rows.add(
+                                new Row(
+                                        table,
+                                        key,
+                                        Arrays.copyOfRange(bytes, from, from + length)));
+                    }
+
+                    @Override
+                    public void remove(ShardTable table, byte[] key) {
+                        rows.add(new Row(table, key, null));
+                    }
+
+                    @Override
+                    public void clear(ShardTable table) {
+                        rows.add(new Row(table, null, null));
+                    }
+                });
+        long growth = 0;
+        long written = 0;
+        for (Row row : rows) {
+            growth += growthOf(row);
+            written += Flusher.PAGE_BYTES + (row.value() == null ? 0 : row.value().length);
+        }
+        disk.admit(written);
+        disk.makeRoom(growth, maxBytes);
+        for (Row row : rows) {
+            disk.store(row.table(), row.key(), row.value());
+        }
+        disk.committed();
+    }
+
+    private long growthOf(Row row) {
+        byte[] key = row.key();
+        byte[] value = row.value();
+        byte[] before = key == null ? null : disk.table(row.table()).get(key);
+        return (value == null || key == null ? 0 : key.length + value.length + ROW_BYTES)
+                - (before == null || key == null ? 0 : key.length + before.length + ROW_BYTES);
+    }
+
+    @Override
+    public TableUsage fill(Reader reader) {
+        return new TableUsage(
+                disk.table(ShardTable.RECORDS).size(), disk.usedBytes(), disk.endBytes());
+    }
+
+    @Override
+    public long endBytes() {
+        return disk.endBytes();
+    }
+
+    @Override
+    public long mapBytes() {
+        return maxBytes;
+    }
+
+    @Override
+    public void close() {}
+}

@@ -1,0 +1,32 @@
+package coterie.storage.testkit;
+
+import coterie.storage.log.Header;
+import java.nio.ByteBuffer;
+import java.util.Arrays;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A commit log entry as it was written to a segment, for use by simulated disks.
+ *
+ * @param number the entry's number
+ * @param bytes its payload
+ */
+public record WrittenEntry(long number, ByteBuffer bytes) {
+
+    /**
+     * The one that was written to some place, if all of it is there; or null. What was there before
+     * may complete what was cut short, since long values are often zeros.
+     */
+    public static @Nullable WrittenEntry found(byte[] written, byte[] there) {
+        Header header = Header.read(ByteBuffer.wrap(written), 0);
+        if (header == null) {
+            return null;
+        }
+        int end = Header.BYTES + header.length();
+        return Arrays.equals(written, 0, end, there, 0, end)
+                ? new WrittenEntry(
+                        header.number(),
+                        ByteBuffer.wrap(there).slice(Header.BYTES, header.length()))
+                : null;
+    }
+}

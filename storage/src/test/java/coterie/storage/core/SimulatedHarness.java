@@ -1,0 +1,220 @@
+package coterie.storage.core;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.fail;
+
+import coterie.ring.Key;
+import coterie.ring.NodeId;
+import coterie.ring.PartitionId;
+import coterie.storage.EngineHarness;
+import coterie.storage.StorageEngine;
+import coterie.storage.binary.Output;
+import coterie.storage.codec.KeyCodec;
+import coterie.storage.table.ShardTable;
+import coterie.storage.testkit.SimulatedDisk;
+import coterie.storage.testkit.SimulatedShard;
+import coterie.storage.testkit.SimulatedShard.World;
+import coterie.storage.testkit.VirtualTime;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.SplittableRandom;
+import java.util.function.BooleanSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * A shard in virtual time: a task of the mailbox runs when the test asks for it, and a sync takes 1
+ * ms.
+ */
+final class SimulatedHarness implements EngineHarness {
+
+    static final long SYNC_NANOS = 1_000_000;
+
+    private static final int MAX_STEPS = 1_000_000;
+    private static final long RESERVE_BYTES = 1 << 20;
+
+    private final Bounds bounds;
+    private final Durability durability;
+    private final SimulatedDisk disk = new SimulatedDisk();
+    private final SplittableRandom random;
+    private final long overlayBytes;
+    private final Deque<Runnable> posted = new ArrayDeque<>();
+    private final VirtualTime time = new VirtualTime();
+    private SimulatedShard shard;
+    private long capacityBytes;
+    private boolean onMailbox;
+    private long wallMillis;
+
+    SimulatedHarness(Bounds bounds) {
+        this(bounds, Durability.SYNC);
+    }
+
+    SimulatedHarness(Bounds bounds, Durability durability) {
+        this(bounds, durability, 16 << 20, 42);
+    }
+
+    /**
+     * An empty shard.
+     *
+     * @param overlayBytes what may gather before it goes into the tables
+     */
+    SimulatedHarness(Bounds bounds, Durability durability, long overlayBytes, long seed) {
+        this.random = new SplittableRandom(seed);
+        this.overlayBytes = overlayBytes;
+        this.bounds = bounds;
+        this.durability = durability;
+        this.capacityBytes = bounds.capacityBytes();
+        shard = open();
+    }
+
+    private SimulatedShard open() {
+        long most = capacityBytes + RESERVE_BYTES + DiskSpaceGuard.HEADROOM_BYTES;
+        StorageSettings settings =
+                StorageSettings.defaults(1)
+                        .withReserveBytes(RESERVE_BYTES)
+                        .withQueue(bounds.queuedUpdates(), 64L << 20)
+                        .withDurability(durability, Duration.ofSeconds(1))
+                        .withHintBytes(bounds.hintBytes())
+                        .withOverlayBytes(overlayBytes)
+                        .withMap(1 << 20, most);
+        return new SimulatedShard(
+                disk,
+                PARTITIONER,
+                settings,
+                new World(
+                        posted::add,
+                        time::later,
+                        time::nanos,
+                        () -> wallMillis,
+                        () -> SYNC_NANOS,
+                        random));
+    }
+
+    SimulatedDisk disk() {
+        return disk;
+    }
+
+    /** Soon the tables take over what is in the log. */
+    void drain() {
+        shard.drain();
+    }
+
+    long nanos() {
+        return time.nanos();
+    }
+
+    /** Runs the next task, the clock going on to it. Returns whether there was one. */
+    boolean step() {
+        onMailbox = true;
+        try {
+            if (posted.isEmpty()) {
+                return time.step();
+            }
+            posted.remove().run();
+            return true;
+        } finally {
+            onMailbox = false;
+        }
+    }
+
+    @Override
+    public StorageEngine engine() {
+        return shard.engine();
+    }
+
+    @Override
+    public void runUntil(BooleanSupplier done) {
+        for (int steps = 0; !done.getAsBoolean(); steps++) {
+            if (!step() || steps > MAX_STEPS) {
+                fail("nothing more happens");
+            }
+        }
+    }
+
+    @Override
+    public boolean isOnMailbox() {
+        return onMailbox;
+    }
+
+    @Override
+    public void whileWriterIsBusy(Runnable task) {
+        task.run();
+    }
+
+    @Override
+    public void restart() {
+        shut();
+        start();
+    }
+
+    /** Closes the engine cleanly. */
+    void shut() {
+        boolean[] closed = new boolean[1];
+        shard.engine().close(() -> closed[0] = true);
+        runUntil(() -> closed[0]);
+    }
+
+    /** Opens it again. */
+    void start() {
+        shard = open();
+    }
+
+    @Override
+    public void crash() {
+        shard.crash();
+        shard = open();
+    }
+
+    private void damage(ShardTable table, Output key) {
+        restart(); // so that a table holds it, not the log alone
+        assertThat(disk.corrupt(table, key.toBytes())).isTrue();
+    }
+
+    @Override
+    public void damage(Key key) {
+        Output out = new Output();
+        KeyCodec.encodeRecordKey(out, PARTITIONER.of(key), key);
+        damage(ShardTable.RECORDS, out);
+    }
+
+    @Override
+    public void damageHint(NodeId target, Key key) {
+        Output out = new Output();
+        KeyCodec.encodeHintKey(out, target, key);
+        damage(ShardTable.HINTS, out);
+    }
+
+    @Override
+    public void damageHintOrder(NodeId target, long order) {
+        Output out = new Output();
+        KeyCodec.encodeHintOrderKey(out, target, order);
+        damage(ShardTable.HINT_ORDER, out);
+    }
+
+    @Override
+    public void damageCell(PartitionId partition, @Nullable Key key) {
+        Output out = new Output();
+        if (key == null) {
+            out.u16(partition.value());
+        } else {
+            KeyCodec.encodeRecordKey(out, partition, key);
+        }
+        damage(ShardTable.CELLS, out);
+    }
+
+    @Override
+    public void wallMillis(long millis) {
+        wallMillis = millis;
+    }
+
+    @Override
+    public void makeRoom() {
+        capacityBytes = 1L << 30;
+        restart();
+    }
+
+    @Override
+    public void close() {
+        shard.crash();
+    }
+}
