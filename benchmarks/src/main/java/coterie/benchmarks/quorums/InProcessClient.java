@@ -147,7 +147,10 @@ final class InProcessClient {
         next().strongKeys()
                 .strong(
                         new StrongRequest(
-                                key, isWrite ? keyspace.change() : null, null, TIMEOUT_NANOS),
+                                key,
+                                isWrite ? keyspace.change() : StrongRequest.Read.READ,
+                                null,
+                                TIMEOUT_NANOS),
                         this::heard);
         answered.acquire();
         return strong instanceof StrongOutcome.Found || strong instanceof StrongOutcome.Changed;

@@ -9,6 +9,7 @@ import coterie.ring.Key;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.function.Consumer;
@@ -98,7 +99,11 @@ final class StrongClients {
         process.node()
                 .strongKeys()
                 .strong(
-                        new StrongRequest(key, asked.change(), null, timeoutNanos),
+                        new StrongRequest(
+                                key,
+                                Objects.requireNonNullElse(asked.change(), StrongRequest.Read.READ),
+                                null,
+                                timeoutNanos),
                         request.answer(outcome -> {
                             history(key).heard(asked, outcome, now());
                             done.accept(!(outcome instanceof Failure));

@@ -69,7 +69,11 @@ public final class FencingTokenValidator {
             return;
         }
         StrongRequest read =
-                new StrongRequest(new LockName(fence.lock()).key(), null, null, timeoutNanos);
+                new StrongRequest(
+                        new LockName(fence.lock()).key(),
+                        StrongRequest.Read.READ,
+                        null,
+                        timeoutNanos);
         keys.strong(
                 read,
                 outcome -> {
